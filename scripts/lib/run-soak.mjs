@@ -29,6 +29,8 @@ import { runInGroup } from './process-group.mjs';
 
 const LIGHT_PIECES_MAX = 2;
 const FAILURE_LINES_MAX = 40;
+/** These variables make a test do less, so its result would not count for the commit. */
+const NARROWING = /^(?:RAFT_(?:SEEDS?|GOLDEN)|MODEL_RUNS|LOAD_GROUPS|RECORD_CATCHES)$/;
 
 /**
  * Prints one table at the end, also after an interruption.
@@ -79,7 +81,8 @@ async function runPiece({ name, command }, file, soak) {
   console.log(`run  ${name}`);
   const started = Date.now();
   const log = openSync(`${file}.log`, 'w');
-  const env = { ...process.env, ...soakVariables(seed), NO_COLOR: '1' };
+  const inherited = Object.entries(process.env).filter(([name]) => !NARROWING.test(name));
+  const env = { ...Object.fromEntries(inherited), ...soakVariables(seed), NO_COLOR: '1' };
   const code = await runInGroup(command, { cwd: clone, env, stdio: ['ignore', log, log] }, interruption);
   closeSync(log);
   const seconds = Math.round((Date.now() - started) / 1_000);

@@ -16,7 +16,7 @@ function startSoak(clone: ScratchClone, suites = ['a', 'b', 'c'], seed = 6) {
   clone.write({ 'work/runs': '' });
   const child = spawn(process.execPath, [MAIN, ...suites], {
     cwd: clone.path,
-    env: { ...process.env, TEST_SEED: `${seed}` },
+    env: { ...process.env, TEST_SEED: `${seed}`, RAFT_SEED: '7' },
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   onTestFinished(() => void child.kill());
@@ -108,6 +108,12 @@ it('stops when a file changes, and does not count the suite that saw the change'
   expect(await soak(clone)).toMatchObject({ code: 1, results: ['passed', 'interrupted', 'not run'] });
   clone.write({ 'work/b': '', source: 'first' });
   expect(await soak(clone)).toMatchObject({ code: 0, ran: ['b', 'c'] });
+});
+
+it('hides the variables that would make a suite do less', async () => {
+  const clone = newClone();
+  clone.write({ 'work/a': '[ -z "$RAFT_SEED" ] || exit 1' });
+  expect(await soak(clone, ['a'])).toMatchObject({ code: 0, ran: ['a'] });
 });
 
 it('runs two light suites at once, after the others', async () => {

@@ -35,7 +35,7 @@ export class LinkHealth {
   #brokeAtTick = Number.NEGATIVE_INFINITY;
   #brokenUntilTick = 0;
 
-  /** A node of an earlier release is always silent. */
+  /** A node of an earlier release, which this one can meet at the gate, is always silent. */
   get isSilent(): boolean {
     return this.#silentTicks >= SILENT_TICKS;
   }

@@ -142,7 +142,7 @@ export class RequestBuilder {
     run.inFlight = true;
     run.attempts++;
     if (!run.unknown) run.firstSentAt = this.#now;
-    else this.#hasAges = true;
+    else if (this.#config.idempotent) this.#hasAges = true;
     run.probing = needsProbe(run);
     lane.run = run;
     return true;
@@ -297,7 +297,8 @@ export class RequestBuilder {
     const { producerId, epoch: producerEpoch } = (runs[0] as Run).identity;
     // A run that fills a request alone may leave no room for the field.
     const hasRoom = runs.length > 1 || this.bytes <= this.#bytesMax;
-    const mayWait = hasRoom && runs.every(({ attempts }) => attempts <= 1);
+    // Only a producer with an id can end its waits early.
+    const mayWait = idempotent && hasRoom && runs.every(({ attempts }) => attempts <= 1);
     writeOrderedProduceRequest(this.#writer, {
       topic: topic.name,
       producerId,

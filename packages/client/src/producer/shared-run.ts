@@ -38,6 +38,8 @@ export function sharingSends(lane: Lane, bytesMax: number, messagesMax: number):
   const { first } = lane.nextQueue;
   if (first === null || (first.count === 1 && first.behind === null)) return null;
   if (!first.call.independent && idOf(first) === undefined) return null;
+  // A node takes parts only from a producer with an id.
+  if (!lane.identity?.producerId) return null;
   const lengths = fittingSends(lane, Math.min(bytesMax, SHARED_BYTES_MAX), messagesMax);
   return lengths.length > 1 ? lengths : null;
 }

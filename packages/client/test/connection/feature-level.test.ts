@@ -1,4 +1,4 @@
-import { REQUEST_TYPES, RefusalError } from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { describeNodes } from '../../src/connection/node-discovery.ts';
 import type { BrokerConnection } from '../../src/contracts/ports.ts';
@@ -7,7 +7,6 @@ import { setUp } from '../consumer/consumer-setup.ts';
 type Scene = ReturnType<typeof setUp>;
 
 const TOO_OLD = { code: 'UNSUPPORTED', message: expect.stringContaining('upgrade the nodes first') };
-const TYPES_OF_0_2 = Object.values(REQUEST_TYPES).filter((type) => type < REQUEST_TYPES.DECLARE_TOPIC);
 
 const sendWith =
   (options: object) =>
@@ -25,9 +24,9 @@ describe.each([
   ['a producer without sequences', sendWith({ idempotent: false })],
   ['a consumer', consumeOne],
 ])('%s', (_name, use) => {
-  function sceneAt(featureLevel: number, requestTypes: readonly number[] = TYPES_OF_0_2): Scene {
+  function sceneAt(featureLevel: number): Scene {
     const scene = setUp(1);
-    Object.assign(scene.broker, { featureLevel, requestTypes });
+    Object.assign(scene.broker, { featureLevel });
     return scene;
   }
   const usesOf = ({ broker, subscriptions }: Scene): number =>
@@ -39,11 +38,8 @@ describe.each([
     expect(usesOf(scene)).toBe(0);
   });
 
-  it.each([
-    ['is starting', 0, TYPES_OF_0_2],
-    ['raises the level by itself', 9, Object.values(REQUEST_TYPES)],
-  ])('waits for a node that %s, and works at level 10', async (_node, featureLevel, requestTypes) => {
-    const scene = sceneAt(featureLevel, requestTypes);
+  it('waits for a node that is starting, and works at level 10', async () => {
+    const scene = sceneAt(0);
     const used = use(scene);
     await scene.clock.pass(8_000);
     expect(usesOf(scene)).toBe(0);
@@ -55,7 +51,7 @@ describe.each([
 
 it('lets a refused producer send after the upgrade', async () => {
   const { broker, clock, cluster } = setUp(1);
-  Object.assign(broker, { featureLevel: 9, requestTypes: TYPES_OF_0_2 });
+  Object.assign(broker, { featureLevel: 9 });
   const producer = cluster.producer();
   const send = () => clock.until(producer.send('t', { group: 'g', value: 'v' }));
   await expect(send()).rejects.toMatchObject(TOO_OLD);

@@ -28,6 +28,7 @@ it.each([
 it.each([
   ['with a low limit for waiting messages', { waitingMessagesMax: 1_000 }, undefined],
   ['with a low limit for waiting bytes', { waitingBytesMax: 1e6 }, undefined],
+  ['without an id', { idempotent: false }, undefined],
   ['whose calls wait for space', { pendingMessagesMax: 300 }, undefined],
   ['that closes with a timeout', {}, { timeout: 1_000 }],
 ])('a producer %s does not give way', async (_name, options, closing) => {

@@ -6,8 +6,8 @@ import type { SendOptions } from '../../src/producer/send-intake.ts';
 import { sharingSends } from '../../src/producer/shared-run.ts';
 import { setUp } from './producer-setup.ts';
 
-function sharing() {
-  const setup = setUp({ partitions: 1 });
+function sharing(options = {}) {
+  const setup = setUp({ partitions: 1, ...options });
   const { broker, clock, producer } = setup;
   const send = (value: string, options: SendOptions = {}) =>
     producer.send('t', { group: 'g', value }, { id: value, ...options }).then(
@@ -27,6 +27,14 @@ it('gives a run at most 1,024 parts', async () => {
   const { sendAll, sizes } = sharing();
   await sendAll(Array.from({ length: 1030 }, (_, at) => `${at}`));
   expect(sizes()).toEqual([1024, 6]);
+});
+
+it('gives a producer without an id no parts, which a node would refuse', async () => {
+  const { sendAll, sizes, transport } = sharing({ idempotent: false });
+  let requests = 0;
+  transport.beforeProduce = () => void requests++;
+  expect(await sendAll(['a', 'b', 'c'])).toEqual([1, 2, 3]);
+  expect([requests, sizes()]).toEqual([3, [1, 1, 1]]);
 });
 
 it('keeps a send with an expected sequence or a timer out of a shared run', async () => {

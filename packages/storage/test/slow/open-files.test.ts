@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { NodeStore } from '../../src/node-store.ts';
 import type { OpenedNodeStore } from '../../src/open-node-store.ts';
 import { encodePiece } from '../../src/segments/segment-copy.ts';
+import { openNodeStore } from '../../src/open-node-store.ts';
 import * as library from '../mistakes/library.ts';
 import { Machine } from '../mistakes/machine.ts';
 import { FailingFiles } from '../support/failing-files.ts';
@@ -69,7 +70,7 @@ async function runFailing(work: Work, descriptorsMax: number, failing: number): 
     onFault = resolve;
   });
   const live = async (): Promise<void> => {
-    const opened = await library.openNodeStore(machine.options({ files, descriptorsMax, onFault }));
+    const opened = await openNodeStore(machine.options({ files, descriptorsMax, onFault }));
     if (opened.type === 'lost') return;
     await Promise.race([work(opened, machine), fault]).finally(() => opened.store.close());
   };

@@ -60,8 +60,8 @@ export class MetaSubscriptionAdmin {
   }
 
   /**
-   * Resolves when this node has the new settings. Rejects with INVALID_SUBSCRIPTION,
-   * UNKNOWN_SUBSCRIPTION, NOT_READY (a node is too old).
+   * Resolves when this node has the new settings. Rejects with INVALID_SUBSCRIPTION or
+   * UNKNOWN_SUBSCRIPTION.
    */
   async alter(
     subscription: SubscriptionId,

@@ -19,7 +19,7 @@ export const STARTING = 'this node is starting; try again';
 type Members = Pick<MetaState, 'featureLevel' | 'metaReplicas' | 'node'>;
 
 /** The members that have not started with a release that knows the floor. */
-const awaitedNodes = (state: Members): readonly NodeId[] =>
+export const awaitedNodes = (state: Members): readonly NodeId[] =>
   state.metaReplicas.flatMap(({ node }) => ((state.node(node)?.featureLevel ?? 0) < FLOOR_LEVEL ? node : []));
 
 /** Says why a node below the floor does not serve, and what to do. */

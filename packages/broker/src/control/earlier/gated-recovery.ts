@@ -7,7 +7,7 @@ import { heldReplicas, placedPartitions } from '../../meta/model.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { pause } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
-import { whyGated } from './gate.ts';
+import { awaitedNodes, whyGated } from './gate.ts';
 
 const LOOK_MILLISECONDS = 100;
 /** The other nodes get this long to register, once the meta shard has a leader. */
@@ -43,6 +43,15 @@ export async function passGateWithout(
   lost: readonly NodeId[],
   deadline: number,
 ): Promise<void> {
+  const end = Math.min(deadline, clock.now() + PASS_MILLISECONDS);
+  const until = async (isDone: () => boolean): Promise<void> => {
+    while (!isDone()) {
+      if (clock.now() >= end) throw new RefusalError('NODE_CONFLICT', whyGated(state), { outcome: 'unknown' });
+      await pause(clock, LOOK_MILLISECONDS);
+    }
+  };
+  // A recovery that fails must not count the lost nodes as upgraded.
+  await until(() => awaitedNodes(state).every((id) => lost.includes(id)));
   for (const id of lost) {
     const added = memberOf(state.membership, id);
     const unstarted = added && { id, bootNumber: 0, clientAddress: '', peerAddress: added.address, pid: 0 };
@@ -50,11 +59,7 @@ export async function passGateWithout(
     if (record === undefined) continue;
     await submitChecked({ type: 'registerNode', ...record, featureLevel: FLOOR_LEVEL }, deadline);
   }
-  const end = Math.min(deadline, clock.now() + PASS_MILLISECONDS);
-  while (isBelowFloor(state)) {
-    if (clock.now() >= end) throw new RefusalError('NODE_CONFLICT', whyGated(state), { outcome: 'unknown' });
-    await pause(clock, LOOK_MILLISECONDS);
-  }
+  await until(() => !isBelowFloor(state));
 }
 
 /** Gives the nodes time to open their replicas. The recovery's survey refuses what stays closed. */

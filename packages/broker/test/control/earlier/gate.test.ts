@@ -1,6 +1,7 @@
 import type { NodeId } from '@seriatim/multiraft';
 import { expect, test } from 'vitest';
 import { whyGated } from '../../../src/control/earlier/gate.ts';
+import { passGateWithout } from '../../../src/control/earlier/gated-recovery.ts';
 import { decodeCommand } from '../../../src/meta/command-codec.ts';
 import { FEATURE_LEVEL, FLOOR_LEVEL } from '../../../src/meta/levels.ts';
 import { ids, topicCommand } from '../../meta/fakes.ts';
@@ -72,4 +73,16 @@ test('a new cluster names the node that has not started, and then begins at the 
   register(cluster, 3, FEATURE_LEVEL);
   await cluster.clock.pass(1_000);
   expect([cluster.meta.state(1).featureLevel, cluster.service(1).ready]).toEqual([FEATURE_LEVEL, true]);
+});
+
+test('a recovery that finds another old node leaves the gate shut for the lost one', async () => {
+  const cluster = clusterAt(9, 1);
+  cluster.startServices(1);
+  const passed = passGateWithout(cluster.service(1).context, [3 as NodeId], cluster.clock.now() + 5_000);
+  const refused = expect(passed).rejects.toThrow('It waits for node 2 and node 3.');
+  await cluster.clock.pass(6_000);
+  await refused;
+  register(cluster, 2, FEATURE_LEVEL, 1);
+  await cluster.clock.pass(1_000);
+  expect(cluster.meta.state(1).featureLevel).toBe(9);
 });

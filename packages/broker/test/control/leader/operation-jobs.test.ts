@@ -58,7 +58,7 @@ function administrationOf(shard: ShardId): PartitionAdministration {
     },
     install: async () => {
       if (refusesInstall) throw new RefusalError('OVERLOADED', 'too many commands');
-      return ask('install', gaps.length > 0 ? gaps.splice(0) : null);
+      return ask('install', gaps.splice(0));
     },
     idPiece: (gap) => ask(`piece ${gap.from} from`, { ...gap, records: new Uint8Array(0) }),
     installIds: (_, piece) => {

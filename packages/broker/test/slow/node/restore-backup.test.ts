@@ -10,7 +10,7 @@ import { writeImage } from '../../../src/meta/image.ts';
 import { MetaTables } from '../../../src/meta/meta-tables.ts';
 import { loadConfig } from '../../../src/node/config/config.ts';
 import { restoreBackup } from '../../../src/node/restore-backup.ts';
-import { writeSingleBackup } from '../../backup/single-backup.ts';
+import { writeSingleBackup } from '../../backup/earlier/single-backup.ts';
 
 it('a restore reports a disk fault and closes its files, whichever file it fails to create', async () => {
   const root = mkdtempSync(join(tmpdir(), 'seriatim-restore-'));
