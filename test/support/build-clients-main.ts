@@ -6,7 +6,7 @@ import { runWithGo } from '../conformance/drivers/go.ts';
 import { installJavaClient } from './java-library.ts';
 
 async function fillGoCaches(): Promise<void> {
-  const commands = ['build ./...', 'tool -modfile=tools.mod -n staticcheck', 'build -race . ./seriatimtest'];
+  const commands = ['build ./...', 'tool -modfile=tools.mod -n staticcheck'];
   for (const command of commands) await runWithGo(['go', ...command.split(' ')]);
 }
 

@@ -56,3 +56,9 @@ export async function installJavaClient(): Promise<void> {
   const script = ['sh', '-c', BUILD_UNLESS_CURRENT, 'sh', hash, ...install];
   await run(findProgram('flock'), ['pom.xml', ...script], JAVA_CLIENT, MAVEN_VARIABLES);
 }
+
+/** The blocks of one language in a Markdown file of the clone. */
+export function blocksOf(language: string, path: string): string[] {
+  const blocks = readFileSync(join(repository, path), 'utf8').matchAll(/^```(\w*).*?\n(.*?)^```$/gms);
+  return [...blocks].filter(([, name]) => name === language).map(([, , code]) => code ?? '');
+}

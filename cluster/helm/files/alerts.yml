@@ -202,12 +202,6 @@ groups:
           and max_over_time(seriatim:unsettled:last_known[5m]) * 13 / 12
           > min_over_time(seriatim:unsettled:last_known[5m] offset 10m)
           or
-          seriatim:unsettled:last_known > seriatim:unsettled:last_known offset 30m
-          and seriatim:unsettled:last_known offset 30m > seriatim:unsettled:last_known offset 1h
-          and resets(seriatim:unsettled:last_known[1h]) == 0
-          unless seriatim:parked_groups:last_known > 0
-          unless ignoring (state) seriatim:oldest_message_seconds:last_known
-          or
           seriatim:unsettled:last_known
           > on (job, topic) group_left () seriatim:new_messages:increase10m
           and (

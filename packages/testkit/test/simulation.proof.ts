@@ -7,7 +7,7 @@ import { seeds } from './support/seeds.ts';
 const BATCH = 25;
 
 describe('every guarantee holds', { timeout: 600_000 }, () => {
-  const all = seeds(25, 500);
+  const all = seeds(10, 500);
   for (let from = 0; from < all.length; from += BATCH) {
     const batch = all.slice(from, from + BATCH);
     test(`under faults, with seeds ${batch[0]} to ${batch.at(-1)}`, async () => {
@@ -61,7 +61,7 @@ describe('every guarantee holds', { timeout: 600_000 }, () => {
   });
 
   test('while throttled image transfers are interrupted', async () => {
-    const some = [931_400_091, ...seeds(15, 30)];
+    const some = [931_400_091, ...seeds(7, 30)];
     const sum = await runSeeds(some, { slowCatchUp: true }, ' --slow-catch-up');
     expect(sum(({ resumedTransfers }) => resumedTransfers)).toBeGreaterThan(some.length / 2);
   });

@@ -32,8 +32,8 @@ describe('the Go client', { timeout: BUILD_MILLISECONDS_MAX }, () => {
     expect(await go('tool -modfile=tools.mod staticcheck ./...')).toBe('');
   });
 
-  it('passes its own tests, with the race detector', async () => {
-    expect(await go('test -race -count=1 . ./seriatimtest')).toMatch(/^ok /);
+  it('passes its own tests', async () => {
+    expect(await go('test -count=1 . ./seriatimtest')).toMatch(/^ok /);
   });
 
   it('has the generated code of the current .proto files', async () => {

@@ -1,28 +1,21 @@
 /** The library in clients/java: its checks, and its code in the manual. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, expect, it, onTestFinished } from 'vitest';
 import {
+  blocksOf,
   checkJavaClient,
   installJavaClient,
   JAVA_CLIENT,
   JVM_FLAGS,
-  OWN_REPOSITORY,
 } from '../../support/java-library.ts';
 import { repository } from '../../support/source-files.ts';
-import { findProgram, TOOLS_PATH } from '../../support/tools.ts';
+import { findProgram } from '../../support/tools.ts';
 import { INSTALL_MILLISECONDS_MAX, run } from '../../support/user-project.ts';
-import { followPage } from '../manual/follow-page.ts';
 
 const PACKAGES = ['java.time', 'seriatim.client', 'seriatim.client.admin', 'seriatim.client.serde'];
 const slow = { timeout: INSTALL_MILLISECONDS_MAX };
-
-/** The blocks of one language in a Markdown file of the clone. */
-function blocksOf(language: string, path: string): string[] {
-  const blocks = readFileSync(join(repository, path), 'utf8').matchAll(/^```(\w*).*?\n(.*?)^```$/gms);
-  return [...blocks].filter(([, name]) => name === language).map(([, , code]) => code ?? '');
-}
 
 /** Puts each snippet into a method. */
 function snippetsClass(snippets: readonly string[]): string {
@@ -64,29 +57,4 @@ it('compiles its code in the manual without a warning', slow, async () => {
 
   expect(ofLanguages).not.toEqual([]);
   expect(await run(findProgram('javac'), [...flags, '-cp', libraries, ...files], folder)).toBe('');
-});
-
-it('works as its guide says, without the optional libraries, and from one jar', slow, async () => {
-  const plugins = blocksOf('xml', 'docs/clients/java.md').filter((code) => code.startsWith('<plugin>'));
-  const { project } = await followPage('docs/clients/java.md', {
-    env: { PATH: TOOLS_PATH, MAVEN_OPTS: [...JVM_FLAGS, '-Djansi.noreset=true'].join(' ') },
-    prepare: (folder) => {
-      mkdirSync(join(folder, '.mvn'));
-      writeFileSync(join(folder, '.mvn', 'maven.config'), `--batch-mode\n${OWN_REPOSITORY}\n`);
-    },
-    // To save a start of Maven, the run of the guide's test also builds the jar.
-    edit: (page) => page.replace('</plugins>', `${plugins.join('')}$&`).replace('mvn test', 'mvn package'),
-    // Fail before the test's timeout, so that the error shows the command's output.
-    waitMilliseconds: INSTALL_MILLISECONDS_MAX / 2,
-  });
-
-  const fromJar = await run(
-    findProgram('java'),
-    [...JVM_FLAGS, '-cp', 'target/shop-1.jar', 'Checkout'],
-    project,
-  );
-  const files = await run(findProgram('jar'), ['--list', '--file', 'target/shop-1.jar'], project);
-
-  expect(fromJar).toBe('placed -> please pay\npaid -> thank you\npaid -> this order is not open\n');
-  expect(files).not.toMatch(/^(com\/fasterxml|io\/opentelemetry|org\/junit)\//m);
 });

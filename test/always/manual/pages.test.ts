@@ -10,7 +10,7 @@ const FOLLOWED_ELSEWHERE: Readonly<Record<string, string>> = {
   'docs/build/postgres.md': 'test/always/manual/postgres-page.test.ts',
   'docs/build/test.md': 'test/always/manual/test-page.proof.ts',
   'docs/clients/go.md': 'test/always/languages/go-client.proof.ts',
-  'docs/clients/java.md': 'test/always/languages/java-client.proof.ts',
+  'docs/clients/java.md': 'test/long/languages/java-guide.proof.ts',
   'docs/clients/python.md': 'test/always/languages/python-client.proof.ts',
 };
 

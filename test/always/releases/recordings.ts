@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { Contents, Scope } from './contents.ts';
 import { dataFile } from './release-cluster.ts';
-import { TOPICS } from './scenario.ts';
+import { LEVEL_WITH_EXTRAS, TOPICS } from './scenario.ts';
 
 /** What the nodes of a release answered. */
 interface Recorded {
@@ -17,7 +17,7 @@ interface Recorded {
   readonly afterwards: Contents;
 }
 
-type Recording = Required<Recorded> & Scope & { readonly name: string };
+export type Recording = Required<Recorded> & Scope & { readonly name: string };
 
 function recording(name: string): Recording {
   const recorded = JSON.parse(readFileSync(dataFile(`${name}.json`), 'utf8')) as Recorded;
@@ -44,6 +44,8 @@ function withEmitsArrived(recorded: Recording): Recording {
 const EARLIER = ['c67531c', '22d8508', 'cb7c6bed', '18fd2396'];
 /** One recording for each release. */
 export const RELEASES: readonly Recording[] = [...EARLIER, 'dd8aa05b'].map(recording);
+/** The first release had no backups. */
+export const WITH_BACKUP: readonly Recording[] = RELEASES.filter(({ level }) => level >= LEVEL_WITH_EXTRAS);
 /** The nodes of dd8aa05b have worked on these, at the level of the earlier release. */
 export const UNFINISHED_UPGRADES: readonly Recording[] = EARLIER.map((commit) =>
   recording(`dd8aa05b-on-${commit}`),

@@ -1,62 +1,22 @@
-/** All recordings use the same ports, so the tests that start their nodes share this file. */
-import { join } from 'node:path';
-import { Cluster } from '@seriatim/client';
 import { expect, onTestFinished, test } from 'vitest';
-import { FEATURE_LEVEL, FLOOR_LEVEL } from '../../../packages/broker/src/meta/levels.ts';
+import { FLOOR_LEVEL } from '../../../packages/broker/src/meta/levels.ts';
 import { until } from '../../../scripts/lib/node-process.mjs';
 import { seriatim } from '../../support/command.ts';
 import { contentsOf } from './contents.ts';
-import { goOn } from './going-on.ts';
-import { RELEASES, UNFINISHED_UPGRADES } from './recordings.ts';
+import { RELEASES } from './recordings.ts';
 import { loadRecording, ReleaseCluster } from './release-cluster.ts';
 import {
-  LEVEL_WITH_EXTRAS,
   LEVEL_WITH_IDS,
   LEVEL_WITH_RETRY_FOR,
   LEVEL_WITH_STEPS,
   THOUSAND_YEARS,
   TOPICS,
-  UNFINISHED,
 } from './scenario.ts';
 import { expectSettled, valuesOf, withTails } from './tail-checks.ts';
 import { tailOf } from './tails.ts';
+import { expectDataOpens } from './whole-checks.ts';
 
-test.each([...RELEASES, ...UNFINISHED_UPGRADES])(
-  'the data of $name opens whole, and its cluster goes on',
-  async (recorded) => {
-    const { name, level, contents, afterwards } = recorded;
-    const release = new ReleaseCluster({});
-    onTestFinished(() => release.destroy());
-    const { cluster, directory, endpoints, nodes } = release;
-    loadRecording(name, directory);
-
-    // Node 1 was stopped in order, node 2 was killed, and node 3 is behind.
-    await release.start();
-    expect(await contentsOf(cluster, recorded)).toEqual(contents);
-    await release.operationsEnd();
-    expect((await cluster.admin.nodes.list()).featureLevel).toBe(FLOOR_LEVEL);
-    expect(await cluster.admin.cluster.finishUpgrade()).toBe(FEATURE_LEVEL);
-
-    // New replicas apply the old commands from the beginning.
-    await release.wipe(nodes[0]);
-    await release.operationsEnd();
-    expect(await release.watchedBackups()).toEqual(recorded.watchedBackups);
-    await nodes[1].stop();
-    const refilled = new Cluster({ endpoints: endpoints.slice(0, 1), quiet: true });
-    onTestFinished(() => refilled.close());
-    expect(await contentsOf(refilled, recorded)).toEqual(contents);
-    if (level < LEVEL_WITH_EXTRAS) {
-      // That release never ended a group.
-      const listed = await refilled.admin.topics.list();
-      const topics = listed.filter((topic) => !topic.name.startsWith(UNFINISHED));
-      expect([...new Set(topics.map(({ groupTtlMs }) => groupTtlMs))]).toEqual([THOUSAND_YEARS]);
-    }
-    expect(await goOn(refilled, recorded)).toEqual(afterwards);
-
-    const backup = await seriatim(endpoints.slice(0, 1), 'backup', 'create', join(directory, 'backup'));
-    expect(backup.code, backup.stderr).toBe(0);
-  },
-);
+test.each(RELEASES)('the data of $name opens whole, and its cluster goes on', expectDataOpens);
 
 /** Starts the first `count` nodes on a recording, and waits until they are at the gate. */
 async function atGate(name: string, count: number, settings = {}) {
