@@ -32,7 +32,7 @@ async function atGate(name: string, count: number, settings = {}) {
 test('nodes with older data say which node they wait for, and go on when it starts with an empty disk', async () => {
   const { release, recorded, command } = await atGate('18fd2396', 2);
   const { cluster, nodes } = release;
-  const waits = /feature level 9.* waits for node 3\. .*empty one.*cluster recover --lost/;
+  const waits = /feature level 9.* waits for node 3\. .*0\.2\.0 first.*empty one.*cluster recover --lost/;
   for (const node of nodes.slice(0, 2)) await expect.poll(() => release.readiness(node)).toMatch(waits);
   expect(nodes[0].logTail()).toMatch(waits);
   const status = await command('status');
@@ -57,11 +57,12 @@ test.each([
   // A node that has just started may not have applied its log yet.
   await expect
     .poll(async () => Object.values(await command(recover)).join())
-    .toMatch(hasMajority ? 'Every shard has a majority' : /imaged\/0\tnode 1\tunknown/);
+    .toMatch(hasMajority ? 'this command removes node 3' : /imaged\/0\tnode 1\tunknown/);
   expect((await release.cluster.admin.nodes.list()).featureLevel).toBe(recorded.level);
 
   const recovered = await command(`${recover} --accept-data-loss`);
   expect(recovered.code, recovered.stderr).toBe(0);
+  expect(recovered.stderr).toContain(hasMajority ? 'Removed node 3' : 'RECOVERED');
   const { featureLevel, nodes } = await release.cluster.admin.nodes.list();
   expect({ featureLevel, nodes: nodes.length }).toEqual({
     featureLevel: FLOOR_LEVEL,

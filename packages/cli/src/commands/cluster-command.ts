@@ -24,6 +24,9 @@ interface TopicStatus {
   readonly lacksReplicas: boolean;
 }
 
+/** Such a node describes no versions, and does not know that a new one waits at the gate. */
+const OLD_NODE =
+  'The node that has answered runs a release before 0.2.0. Beside it, a node of this release serves nothing.\nUpgrade to 0.2.0 first, or start all nodes with this release.';
 const TOO_FEW = ', too few replicas';
 
 const TOPICS: Columns<TopicStatus> = {
@@ -69,6 +72,8 @@ export function clusterStatus(terminal: Terminal, options: StatusOptions): Promi
     }
     await writeStatus(terminal, status, noteOutage(terminal, status));
     if (status.notServing) return false;
+    if (!status.isHealthy && status.nodes.length > 0 && status.nodes.every(({ version }) => !version))
+      note(terminal, OLD_NODE);
     if (!status.isHealthy)
       note(
         terminal,

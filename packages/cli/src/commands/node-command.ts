@@ -139,7 +139,10 @@ export function recoverCluster(
     const shards = await admin.cluster.recover({ lostNodes, acceptDataLoss }, call);
     if (options.json) await writeJson(terminal, { applied: acceptDataLoss, shards });
     else await writeTable(terminal, shards, SHARDS, 'Every shard has a majority. Nothing is lost.');
-    if (shards.length === 0) return true;
+    if (shards.length === 0) {
+      if (lostNodes.length > 0) note(terminal, removalText(lostNodes, acceptDataLoss));
+      return true;
+    }
     note(
       terminal,
       acceptDataLoss
@@ -148,6 +151,13 @@ export function recoverCluster(
     );
     return acceptDataLoss && shards.every(({ node }) => node !== 0);
   });
+}
+
+function removalText(lost: readonly number[], isApplied: boolean): string {
+  const nodes = `node ${lost.join(' and node ')}`;
+  return isApplied
+    ? `Removed ${nodes}. Add new nodes, and never start a lost one with its old data.`
+    : `NOTHING WAS CHANGED. With --accept-data-loss, this command removes ${nodes} from the cluster.`;
 }
 
 /** Waits for the nodes of the change, or without one for all nodes. */

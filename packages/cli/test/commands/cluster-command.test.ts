@@ -52,6 +52,21 @@ it.each([
 });
 
 it.each([
+  ['waits at the gate', { notServing: 'it waits for node 2' }, 'does not serve yet: it waits for node 2'],
+  ['is too old to know of the gate', { meta: { leader: 0, term: 0 } }, 'Upgrade to 0.2.0 first'],
+])('says so if the node %s', async (_, change, text) => {
+  const broker = new FakeBroker(['unbound']);
+  const { server, port } = await serveFake(broker, 0);
+  onTestFinished(() => server.forceShutdown());
+  broker.addresses[0] = `127.0.0.1:${port}`;
+  vi.spyOn(broker, 'describe').mockReturnValue({ ...broker.describe(), ...change });
+  const stderr = new Sink();
+  const env = { SERIATIM_ENDPOINTS: broker.addresses[0] };
+  expect(await run(['status'], { stdout: new Sink(), stderr, env })).toBe(1);
+  expect(stderr.text).toContain(text);
+});
+
+it.each([
   [['--json'], [], 0],
   [['--json'], [{ problem: 'A group is parked.' }], 1],
   [['--json', '--wait'], [{ problem: 'A group is parked.' }], 0],

@@ -230,6 +230,7 @@ export class FakeBroker {
     return {
       clusterId: 'fake',
       metaIndex: 1,
+      notServing: '',
       nodes: this.addresses.map((address, index) => ({
         id: index + 1,
         address,

@@ -30,7 +30,9 @@ export function whyGated(state: Members): string {
   if (state.featureLevel === 0) return `the cluster is new, and waits for the first start of ${names}`;
   return (
     `the data has feature level ${state.featureLevel}, so this node serves only once all nodes run 0.2.0 or later. ` +
-    `It waits for ${names}. If a node has lost its disk, start it with an empty one. ` +
+    `It waits for ${names}. If older nodes still serve, upgrading the next one can stop them: ` +
+    'to avoid that outage, start this node with its old release, and upgrade to 0.2.0 first. ' +
+    'If a node has lost its disk, start it with an empty one. ' +
     'If it can never return, run `npx seriatim cluster recover --lost NODE`, and then again with --accept-data-loss'
   );
 }

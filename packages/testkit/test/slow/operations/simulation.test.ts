@@ -31,9 +31,14 @@ test.each([
     'statesAfterSleep,statesReadAsleep,formerStaysWoken,followedAfterSleep',
   ],
 ])('with %s, committed steps meet other features: %s', async (actions, meetings) => {
-  const { violations, counts } = await simulateOperations(1, actions.split(','));
-  expect(violations).toEqual([]);
-  for (const name of meetings.split(',')) expect(counts[name], name).toBeGreaterThan(0);
+  // Any change of timing can move a meeting to another seed.
+  let missing = meetings.split(',');
+  for (let seed = 1; seed <= 4 && missing.length > 0; seed++) {
+    const { violations, counts } = await simulateOperations(seed, actions.split(','));
+    expect(violations).toEqual([]);
+    missing = missing.filter((name) => !counts[name]);
+  }
+  expect(missing).toEqual([]);
 });
 
 test('steps meet nothing that did not happen', async () => {
