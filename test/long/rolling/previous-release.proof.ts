@@ -43,11 +43,12 @@ test("the previous release's clients go on while its nodes are upgraded one at a
   await roll(current, 1, 2, 3);
   await roll(released, 1, 2, 3);
   expect((await cluster.admin.nodes.list()).featureLevel).toBe(PREVIOUS.level);
+  await roll(current, 2, 3);
   expect((await attempt(cluster, 'cluster upgrade --finish')).stderr).toContain('node 1 runs an earlier');
-  await roll(current, 1, 2, 3);
+  await roll(current, 1);
   await command(cluster, 'cluster upgrade --finish');
   expect((await cluster.admin.nodes.list()).featureLevel).toBe(FEATURE_LEVEL);
-  await roll(current, 1);
+  await roll(current, 1, 2, 3);
   expect(await application.end('SIGTERM'), application.stderr).toBe(0);
   expect(cluster.unexpectedEnds).toEqual([]);
 

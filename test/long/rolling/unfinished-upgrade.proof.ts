@@ -56,8 +56,8 @@ async function expectTokensAtGate(build: string): Promise<void> {
   const admin = new Cluster({ endpoints, ...security.admin, quiet: true });
   onTestFinished(() => admin.close());
   const tokenFileOf = async (name: string, allow: string): Promise<string> => {
-    const { token } = await admin.admin.identities.create({ name, allow: [allow] }, LONG);
-    writeFileSync(security.file(name), `${token}`);
+    const token = await admin.admin.identities.create({ name, allow: [allow] }, LONG);
+    writeFileSync(security.file(name), token);
     return security.file(name);
   };
   const [operator, reader] = [

@@ -100,7 +100,7 @@ it('does not make two parts of an independent send, whose rest must fail with it
   const callOf = () => ({ independent: true, order: { messages: { size: () => 1 } }, next: () => 0 });
   const lengths = (...calls) => {
     const first = calls.reduceRight((behind, call) => ({ call, behind, count: 2, head: 0 }), null);
-    return sharingSends({ nextQueue: { first } }, 1000, 1000);
+    return sharingSends({ identity: { producerId: 1 }, nextQueue: { first } }, 1000, 1000);
   };
   // A run that was put back leaves its send in two segments.
   const split = callOf();
