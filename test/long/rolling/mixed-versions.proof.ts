@@ -15,8 +15,9 @@ test('status shows the known versions during an upgrade and a downgrade', async 
   const settings = { storage: { imageAfterBytes: 256 * 1024 } };
   const cluster = await ProcessCluster.start({ program: nodeProgramIn(released), settings });
   onTestFinished(() => cluster.destroy());
-  // The current client needs a current node to create its topic.
-  await restartWith(cluster, 1, nodeProgramIn(repository));
+  const ids = [1, 2, 3];
+  // The current client needs current nodes to create its topic.
+  for (const id of ids) await restartWith(cluster, id, nodeProgramIn(repository));
   const load = await CheckedLoad.start(cluster, 1_000);
   const { COMMIT } = await import(join(repository, 'packages/broker/dist/runtime/commit.js'));
   expect(COMMIT).not.toBe('');
@@ -26,8 +27,7 @@ test('status shows the known versions during an upgrade and a downgrade', async 
     return JSON.parse(await run(join(build, 'packages/cli/bin/seriatim.js'), args, build)).nodes;
   };
 
-  const ids = [1, 2, 3];
-  for (const build of [repository, released, repository]) {
+  for (const build of [released, repository]) {
     for (const restarted of ids) {
       await restartWith(cluster, restarted, nodeProgramIn(build));
       await load.progress();

@@ -29,9 +29,10 @@ test('a backup of the released command begins a history, which that command leav
   const create = async (build: string, ...args: string[]) =>
     JSON.parse(await backup(build, 'create', ...args, '--endpoints', origin.endpoints.join()));
   const path = join(directory, 's3:/bucket/shop');
-  const creation = ['topic', 'create', 'orders', '--endpoints', origin.endpoints.join()];
-  await run(join(released, 'packages/cli/bin/seriatim.js'), creation, directory);
-  await origin.cluster.producer().send('orders', { group: 'g', value: 'x' });
+  for (const line of ['topic create orders', 'produce orders --group g --value x']) {
+    const args = [...line.split(' '), '--endpoints', origin.endpoints.join()];
+    await run(join(released, 'packages/cli/bin/seriatim.js'), args, directory);
+  }
 
   const { timeMs } = await create(released, 's3://bucket/shop');
   const verified = await backup(released, 'verify', path);
