@@ -46,7 +46,8 @@ export async function passGateWithout(
   const end = Math.min(deadline, clock.now() + PASS_MILLISECONDS);
   const until = async (isDone: () => boolean): Promise<void> => {
     while (!isDone()) {
-      if (clock.now() >= end) throw new RefusalError('NODE_CONFLICT', whyGated(state), { outcome: 'unknown' });
+      if (clock.now() >= end)
+        throw new RefusalError('NODE_CONFLICT', whyGated(state), { outcome: 'unknown' });
       await pause(clock, LOOK_MILLISECONDS);
     }
   };
