@@ -16,6 +16,7 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.ServerCalls;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
@@ -388,7 +389,12 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
       ServerServiceDefinition.Builder service, MethodDescriptor<Q, R> method) {
     service.addMethod(
         method,
-        ServerCalls.asyncServerStreamingCall((request, to) -> calls.add(new Call<>(request, to))));
+        ServerCalls.asyncServerStreamingCall(
+            (request, to) -> {
+              // Without a handler, an answer throws if the client has just cancelled the call.
+              ((ServerCallStreamObserver<R>) to).setOnCancelHandler(() -> {});
+              calls.add(new Call<>(request, to));
+            }));
   }
 
   private static <T> void reply(StreamObserver<T> to, T response) {
