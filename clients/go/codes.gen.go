@@ -220,6 +220,10 @@ const (
 	// The messages that a reader has are no longer the stored history, for example after a deletion
 	// or a restore. Drop them, and read again from the oldest message.
 	ErrReadReset Code = "READ_RESET"
+
+	// Unsettled messages keep the partition at its size limit, or beyond its retention while disk
+	// space is low. The message names the subscription and the group.
+	ErrBacklogFull Code = "BACKLOG_FULL"
 )
 
 var retryableCodes = []Code{
@@ -240,6 +244,7 @@ var retryableCodes = []Code{
 	ErrSubscriptionNotReady,
 	ErrTooManyConsumers,
 	ErrLimitExceeded,
+	ErrBacklogFull,
 	ErrBufferFull,
 	ErrEarlierFailed,
 }

@@ -45,7 +45,7 @@ const INSTANTS = new Set(
 );
 const DURATIONS = new Set(
   ['backoff', 'backoff_max', 'cleanup_interval', 'group_ttl', 'id_window', 'lease', 'oldest_unsettled']
-    .concat('retention', 'retry_for', 'time_left', 'timeout')
+    .concat('expire_after', 'retention', 'retry_for', 'time_left', 'timeout')
     .map((name) => `${name}_ms`),
 );
 

@@ -420,6 +420,7 @@ func (in *CreateSubscriptionRequest) encode(e *encoder) *pb.CreateSubscriptionRe
 	out.EmitsTo = in.EmitsTo
 	out.TimersInOrder = in.TimersInOrder
 	out.RetryForMs = encodeDuration[uint64](e, "RetryFor", in.RetryFor)
+	out.ExpireAfterMs = encodeDuration[uint64](e, "ExpireAfter", in.ExpireAfter)
 	return out
 }
 
@@ -1562,6 +1563,7 @@ func decodeSubscriptionInfo(
 	out.EmitsTo = in.EmitsTo
 	out.TimersInOrder = in.TimersInOrder
 	out.RetryFor = decodeDuration(in.RetryForMs)
+	out.ExpireAfter = decodeDuration(in.ExpireAfterMs)
 	return out
 }
 

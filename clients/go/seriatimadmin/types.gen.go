@@ -1441,7 +1441,9 @@ type CreateSubscriptionRequest struct {
 	// 1,000 to 3,600,000; 0: 30,000.
 	Lease time.Duration
 
-	// Retention keeps what this subscription has not settled.
+	// Retention keeps what this subscription has not settled. That is the default, so false counts
+	// only if the request names this field. It is then short for an ExpireAfter that equals the
+	// topic's retention.
 	RetainUnread bool
 
 	// Back-off after the first failure; it doubles with each failure. Milliseconds, 1 to
@@ -1467,8 +1469,14 @@ type CreateSubscriptionRequest struct {
 
 	// The policy applies when a message has failed for this long, and no longer after MaxDeliveries
 	// failures. Only crashes of consumers still count for that limit. The pauses are spread at
-	// random. 0: off; [Forever]: for ever.
+	// random. 0: off; [Forever]: for ever. A new subscription gets an hour, unless the request
+	// names this field or MaxDeliveries.
 	RetryFor time.Duration
+
+	// Retention does not wait for unsettled messages that are older than this many milliseconds,
+	// even if their group is parked. Those that it removes count as lost. 0: see RetainUnread. Not
+	// with Steps or RetainUnread.
+	ExpireAfter time.Duration
 }
 
 // DeclareSubscriptionRequest is the request of [Client.DeclareSubscription].
@@ -1555,6 +1563,9 @@ type SubscriptionInfo struct {
 	TimersInOrder bool
 
 	RetryFor time.Duration
+
+	// If it is above 0, RetainUnread is false.
+	ExpireAfter time.Duration
 }
 
 // ListSubscriptionsRequest is the request of [Client.ListSubscriptions].

@@ -188,6 +188,9 @@ const (
 	// FAILED_PRECONDITION. The messages that a reader has are no longer the stored history, for
 	// example after a deletion or a restore. Drop them, and read again from the oldest message.
 	ErrorCode_ERROR_CODE_READ_RESET ErrorCode = 67
+	// RESOURCE_EXHAUSTED, retryable. Unsettled messages keep the partition at its size limit, or
+	// beyond its retention while disk space is low. The message names the subscription and the group.
+	ErrorCode_ERROR_CODE_BACKLOG_FULL ErrorCode = 68
 )
 
 // Enum value maps for ErrorCode.
@@ -260,6 +263,7 @@ var (
 		64: "ERROR_CODE_INTERNAL",
 		66: "ERROR_CODE_REFUSED",
 		67: "ERROR_CODE_READ_RESET",
+		68: "ERROR_CODE_BACKLOG_FULL",
 	}
 	ErrorCode_value = map[string]int32{
 		"ERROR_CODE_UNSPECIFIED":             0,
@@ -329,6 +333,7 @@ var (
 		"ERROR_CODE_INTERNAL":                64,
 		"ERROR_CODE_REFUSED":                 66,
 		"ERROR_CODE_READ_RESET":              67,
+		"ERROR_CODE_BACKLOG_FULL":            68,
 	}
 )
 
@@ -363,7 +368,7 @@ var File_seriatim_v1_errors_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\n" +
-	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\xbf\x10\n" +
+	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\xdc\x10\n" +
 	"\tErrorCode\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aERROR_CODE_INVALID_REQUEST\x10\x01\x12\x1e\n" +
@@ -432,7 +437,8 @@ const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\x16ERROR_CODE_UNSUPPORTED\x10?\x12\x17\n" +
 	"\x13ERROR_CODE_INTERNAL\x10@\x12\x16\n" +
 	"\x12ERROR_CODE_REFUSED\x10B\x12\x19\n" +
-	"\x15ERROR_CODE_READ_RESET\x10C\"\x04\bA\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x15ERROR_CODE_READ_RESET\x10C\x12\x1b\n" +
+	"\x17ERROR_CODE_BACKLOG_FULL\x10D\"\x04\bA\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_errors_proto_rawDescOnce sync.Once

@@ -1610,7 +1610,9 @@ type CreateSubscriptionRequest struct {
 	// A lease ends after this time if the consumer neither extends nor settles it. Milliseconds,
 	// 1,000 to 3,600,000; 0: 30,000.
 	LeaseMs uint32 `protobuf:"varint,9,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
-	// Retention keeps what this subscription has not settled.
+	// Retention keeps what this subscription has not settled. That is the default, so false counts
+	// only if the request names this field. It is then short for an `expire_after_ms` that equals the
+	// topic's retention.
 	RetainUnread bool `protobuf:"varint,10,opt,name=retain_unread,json=retainUnread,proto3" json:"retain_unread,omitempty"`
 	// Back-off after the first failure; it doubles with each failure. Milliseconds, 1 to 86,400,000;
 	// 0: 1,000.
@@ -1630,8 +1632,13 @@ type CreateSubscriptionRequest struct {
 	TimersInOrder bool `protobuf:"varint,15,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	// The policy applies when a message has failed for this many milliseconds, and no longer after
 	// `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-	// spread at random. 0: off; 2^53 - 1: for ever.
-	RetryForMs    uint64 `protobuf:"varint,16,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
+	// spread at random. 0: off; 2^53 - 1: for ever. A new subscription gets an hour, unless the
+	// request names this field or `max_deliveries`.
+	RetryForMs uint64 `protobuf:"varint,16,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
+	// Retention does not wait for unsettled messages that are older than this many milliseconds, even
+	// if their group is parked. Those that it removes count as lost. 0: see `retain_unread`. Not with
+	// `steps` or `retain_unread`.
+	ExpireAfterMs uint64 `protobuf:"varint,17,opt,name=expire_after_ms,json=expireAfterMs,proto3" json:"expire_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1774,6 +1781,13 @@ func (x *CreateSubscriptionRequest) GetTimersInOrder() bool {
 func (x *CreateSubscriptionRequest) GetRetryForMs() uint64 {
 	if x != nil {
 		return x.RetryForMs
+	}
+	return 0
+}
+
+func (x *CreateSubscriptionRequest) GetExpireAfterMs() uint64 {
+	if x != nil {
+		return x.ExpireAfterMs
 	}
 	return 0
 }
@@ -2099,6 +2113,8 @@ type SubscriptionInfo struct {
 	EmitsTo       []string `protobuf:"bytes,18,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
 	TimersInOrder bool     `protobuf:"varint,19,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	RetryForMs    uint64   `protobuf:"varint,20,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
+	// If it is above 0, `retain_unread` is false.
+	ExpireAfterMs uint64 `protobuf:"varint,21,opt,name=expire_after_ms,json=expireAfterMs,proto3" json:"expire_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2269,6 +2285,13 @@ func (x *SubscriptionInfo) GetTimersInOrder() bool {
 func (x *SubscriptionInfo) GetRetryForMs() uint64 {
 	if x != nil {
 		return x.RetryForMs
+	}
+	return 0
+}
+
+func (x *SubscriptionInfo) GetExpireAfterMs() uint64 {
+	if x != nil {
+		return x.ExpireAfterMs
 	}
 	return 0
 }
@@ -6177,7 +6200,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x0ekeeps_failures\x18\x12 \x01(\bR\rkeepsFailures\x12.\n" +
 	"\x13knows_shared_timers\x18\x13 \x01(\bR\x11knowsSharedTimers\x12'\n" +
 	"\x0fpostpones_whole\x18\x14 \x01(\bR\x0epostponesWhole\x12%\n" +
-	"\x0elimits_retries\x18\x15 \x01(\bR\rlimitsRetries\"\xd5\x04\n" +
+	"\x0elimits_retries\x18\x15 \x01(\bR\rlimitsRetries\"\xfd\x04\n" +
 	"\x19CreateSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x124\n" +
@@ -6197,7 +6220,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\bemits_to\x18\x0e \x03(\tR\aemitsTo\x12&\n" +
 	"\x0ftimers_in_order\x18\x0f \x01(\bR\rtimersInOrder\x12 \n" +
 	"\fretry_for_ms\x18\x10 \x01(\x04R\n" +
-	"retryForMs\"s\n" +
+	"retryForMs\x12&\n" +
+	"\x0fexpire_after_ms\x18\x11 \x01(\x04R\rexpireAfterMs\"s\n" +
 	"\x1aCreateSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x12\x12\n" +
 	"\x04hint\x18\x02 \x01(\tR\x04hint\"\xb5\x01\n" +
@@ -6216,7 +6240,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x03who\x18\x03 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\x04 \x01(\tR\x03why\"^\n" +
 	"\x19AlterSubscriptionResponse\x12A\n" +
-	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\xaa\x05\n" +
+	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\xd2\x05\n" +
 	"\x10SubscriptionInfo\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x0e\n" +
@@ -6242,7 +6266,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\bemits_to\x18\x12 \x03(\tR\aemitsTo\x12&\n" +
 	"\x0ftimers_in_order\x18\x13 \x01(\bR\rtimersInOrder\x12 \n" +
 	"\fretry_for_ms\x18\x14 \x01(\x04R\n" +
-	"retryForMs\"0\n" +
+	"retryForMs\x12&\n" +
+	"\x0fexpire_after_ms\x18\x15 \x01(\x04R\rexpireAfterMs\"0\n" +
 	"\x18ListSubscriptionsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\"`\n" +
 	"\x19ListSubscriptionsResponse\x12C\n" +

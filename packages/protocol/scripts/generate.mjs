@@ -28,6 +28,8 @@ const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'Ordere
 const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
 /** Fields that most messages leave out. */
 const OPTIONAL = new Set([
+  'CreateSubscriptionRequest.expireAfterMs',
+  'SubscriptionInfo.expireAfterMs',
   'FetchRequest.wholeTopic',
   'FetchResponse.afterPartitions',
   'FetchResponse.afterOffsets',

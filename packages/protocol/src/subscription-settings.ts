@@ -31,6 +31,10 @@ export const SUBSCRIPTION_SETTINGS = {
     option: '--retain-unread',
     help: 'keep messages until they are settled, even if retention would remove them',
   },
+  expireAfterMs: {
+    option: '--expire-after <time>',
+    help: 'let retention remove unsettled messages that are older than this (0: never)',
+  },
   backoffMs: {
     default: 1_000,
     min: 1,

@@ -176,6 +176,10 @@ class ErrorCode(StrEnum):
     """The messages that a reader has are no longer the stored history, for example after a
     deletion or a restore. Drop them, and read again from the oldest message.
     """
+    BACKLOG_FULL = "BACKLOG_FULL"
+    """Unsettled messages keep the partition at its size limit, or beyond its retention while
+    disk space is low. The message names the subscription and the group.
+    """
     INVALID_ARGUMENT = "INVALID_ARGUMENT"
     """The arguments of a call are wrong."""
     CLOSED = "CLOSED"
@@ -204,6 +208,7 @@ RETRYABLE: set[str] = {
     ErrorCode.SUBSCRIPTION_NOT_READY,
     ErrorCode.TOO_MANY_CONSUMERS,
     ErrorCode.LIMIT_EXCEEDED,
+    ErrorCode.BACKLOG_FULL,
     ErrorCode.BUFFER_FULL,
     ErrorCode.EARLIER_FAILED,
 }

@@ -26,17 +26,21 @@ export interface SubscriptionFigures
   readonly causes: readonly CauseFigures[];
   /** Absent if no group is stuck. */
   readonly stuck?: StuckGroups | undefined;
-  /** Absent if retention keeps nothing for an operator. */
+  /** Absent if retention waits for no message of the subscription. */
   readonly kept?: KeptMessages | undefined;
   readonly stuckSend?: StuckSend | undefined;
 }
 
-/** How near a partition's limits are to the oldest message that waits for an operator. */
+/** How near a partition's limits are to the oldest message for which retention waits. */
 export interface KeptMessages {
   /** Messages from that one on that are older than the topic's retention. */
   readonly overdue: number;
-  /** The bytes from that message on, as a part of the size limit. From 1 on it may be removed. */
+  /** The bytes from that message on, as a part of the size limit. From 1 on, sends are refused. */
   readonly sizeRatio: number;
+  /** That message's group. Absent if it is not known, as in the figures of a node of 0.2.0. */
+  readonly group?: string | undefined;
+  /** True while the partition refuses producers with BACKLOG_FULL because of that message. */
+  readonly refuses?: boolean | undefined;
 }
 
 /** Groups whose consumers keep extending their leases, and settle nothing. */

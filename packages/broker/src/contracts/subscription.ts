@@ -52,7 +52,10 @@ export interface SubscriptionSettings {
   /** Null with PARK. */
   readonly deadLetterTopic: TopicId | null;
   readonly leaseMilliseconds: number;
+  /** False: retention waits only for unsettled messages that are younger than {@link expiryOf}. */
   readonly retainUnread: boolean;
+  /** Only without `retainUnread`. Missing or 0: the topic's retention. */
+  readonly expireAfterMilliseconds?: number;
   readonly backoffMilliseconds: number;
   readonly backoffMaxMilliseconds: number;
   /** Missing: false. With steps, `retainUnread` is always true. */
@@ -66,6 +69,14 @@ export interface SubscriptionSettings {
 
 /** The `retryForMilliseconds` that never ends. */
 export const RETRY_FOREVER: number = Number.MAX_SAFE_INTEGER;
+
+/** The age in milliseconds at which a subscription gives up a message. Infinity: it never does. */
+export function expiryOf(
+  { retainUnread, expireAfterMilliseconds }: SubscriptionSettings,
+  retentionMs: number,
+): number {
+  return (!retainUnread && (expireAfterMilliseconds || retentionMs)) || Number.POSITIVE_INFINITY;
+}
 
 /** Settings that get another value. The start stays: only a reset changes it. */
 export type SubscriptionChanges = Partial<Omit<SubscriptionSettings, 'start'>>;

@@ -94,10 +94,17 @@ export interface NewSubscription {
    */
   readonly lease?: Duration | undefined;
   /**
-   * Retention keeps what this subscription has not settled.
-   * @defaultValue false
+   * Retention keeps what this subscription has not settled. False is short for an `expireAfter`
+   * that equals the topic's retention.
+   * @defaultValue true
    */
   readonly retainUnread?: boolean | undefined;
+  /**
+   * Retention does not wait for unsettled messages that are older than this, even if their group is
+   * parked. Those that it removes count as `lost`. Not with `steps`. 0 turns it off.
+   * @defaultValue off
+   */
+  readonly expireAfter?: Duration | undefined;
   /**
    * Back-off after the first failure. It doubles with each further one. 1ms to 1d.
    * @defaultValue 1s
@@ -158,6 +165,8 @@ export interface Subscription {
   readonly timersInOrder?: boolean;
   /** Missing: off. `Number.MAX_SAFE_INTEGER`: for ever. */
   readonly retryForMilliseconds?: number;
+  /** Missing: off, or without `retainUnread` the topic's retention. */
+  readonly expireAfterMilliseconds?: number;
 }
 
 /** A group that lags. */
@@ -191,7 +200,7 @@ export const START: Check<SubscriptionStart> = (value, field) => {
   return 'offset' in start ? AT_OFFSET(start, field) : AT_TIME(start, field);
 };
 
-type Time = 'lease' | 'backoff' | 'backoffMax' | 'retryFor';
+type Time = 'lease' | 'backoff' | 'backoffMax' | 'retryFor' | 'expireAfter';
 /** A subscription to create, after its checks. */
 export type CheckedSubscription = InMilliseconds<NewSubscription, Time>;
 
@@ -204,6 +213,7 @@ const SETTINGS: Checks<InMilliseconds<SubscriptionChanges, Time>> = {
   deadLetterTopic: optional(nameText),
   lease: time,
   retainUnread: optional(flag),
+  expireAfter: longTime,
   backoff: time,
   backoffMax: time,
   emitsTo: optional(list(nameText)),
@@ -250,6 +260,7 @@ export function createRequest(subscription: CheckedSubscription): CreateSubscrip
     emitsTo: [...(subscription.emitsTo ?? [])],
     timersInOrder: subscription.timersInOrder ?? false,
     ...(subscription.retryFor ? { retryForMs: subscription.retryFor } : {}),
+    ...(subscription.expireAfter ? { expireAfterMs: subscription.expireAfter } : {}),
   };
 }
 
@@ -286,6 +297,7 @@ export function subscriptionOf(info: SubscriptionInfo): Subscription {
     ...(info.steps ? { steps: true, emitsTo: info.emitsTo ?? [] } : {}),
     ...(info.timersInOrder ? { timersInOrder: true } : {}),
     ...(info.retryForMs ? { retryForMilliseconds: info.retryForMs } : {}),
+    ...(info.expireAfterMs ? { expireAfterMilliseconds: info.expireAfterMs } : {}),
   };
 }
 

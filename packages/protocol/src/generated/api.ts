@@ -2688,7 +2688,11 @@ export interface CreateSubscriptionRequest {
    * 1,000 to 3,600,000; 0: 30,000.
    */
   readonly leaseMs: number;
-  /** Retention keeps what this subscription has not settled. */
+  /**
+   * Retention keeps what this subscription has not settled. That is the default, so false counts
+   * only if the request names this field. It is then short for an `expire_after_ms` that equals the
+   * topic's retention.
+   */
   readonly retainUnread: boolean;
   /**
    * Back-off after the first failure; it doubles with each failure. Milliseconds, 1 to 86,400,000;
@@ -2717,9 +2721,16 @@ export interface CreateSubscriptionRequest {
   /**
    * The policy applies when a message has failed for this many milliseconds, and no longer after
    * `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-   * spread at random. 0: off; 2^53 - 1: for ever.
+   * spread at random. 0: off; 2^53 - 1: for ever. A new subscription gets an hour, unless the
+   * request names this field or `max_deliveries`.
    */
   readonly retryForMs?: number;
+  /**
+   * Retention does not wait for unsettled messages that are older than this many milliseconds, even
+   * if their group is parked. Those that it removes count as lost. 0: see `retain_unread`. Not with
+   * `steps` or `retain_unread`.
+   */
+  readonly expireAfterMs?: number;
 }
 
 export interface CreateSubscriptionResponse {
@@ -2792,6 +2803,8 @@ export interface SubscriptionInfo {
   readonly emitsTo: readonly string[];
   readonly timersInOrder: boolean;
   readonly retryForMs: number;
+  /** If it is above 0, `retain_unread` is false. */
+  readonly expireAfterMs?: number;
 }
 
 export interface ListSubscriptionsRequest {

@@ -187,4 +187,9 @@ export const CODES = {
    * or a restore. Drop them, and read again from the oldest message.
    */
   READ_RESET: ['FAILED_PRECONDITION', false],
+  /**
+   * Unsettled messages keep the partition at its size limit, or beyond its retention while disk
+   * space is low. The message names the subscription and the group.
+   */
+  BACKLOG_FULL: ['RESOURCE_EXHAUSTED', true],
 } as const;

@@ -940,7 +940,10 @@ class CreateSubscriptionRequest:
     milliseconds, 1,000 to 3,600,000; None: 30,000 ms.
     """
     retain_unread: bool = False
-    """Retention keeps what this subscription has not settled."""
+    """Retention keeps what this subscription has not settled. That is the default, so false
+    counts only if the request names this field. It is then short for an `expire_after` that
+    equals the topic's retention.
+    """
     backoff: timedelta | None = None
     """Back-off after the first failure; it doubles with each failure. In milliseconds, 1 to
     86,400,000; None: 1,000 ms.
@@ -965,7 +968,13 @@ class CreateSubscriptionRequest:
     retry_for: timedelta | None = None
     """The policy applies when a message has failed for this long, and no longer after
     `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
-    are spread at random. None: off; `seriatim.FOREVER`: for ever.
+    are spread at random. None: off; `seriatim.FOREVER`: for ever. A new subscription gets an
+    hour, unless the request names this field or `max_deliveries`.
+    """
+    expire_after: timedelta | None = None
+    """Retention does not wait for unsettled messages that are older than this many milliseconds,
+    even if their group is parked. Those that it removes count as lost. None: see
+    `retain_unread`. Not with `steps` or `retain_unread`.
     """
 
 
@@ -1013,6 +1022,8 @@ class SubscriptionInfo:
     emits_to: Sequence[str] = ()
     timers_in_order: bool = False
     retry_for: timedelta | None = None
+    expire_after: timedelta | None = None
+    """If it is above 0, `retain_unread` is false."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1497,7 +1508,10 @@ class SubscriptionSettings(TypedDict, total=False):
     milliseconds, 1,000 to 3,600,000; None: 30,000 ms.
     """
     retain_unread: bool
-    """Retention keeps what this subscription has not settled."""
+    """Retention keeps what this subscription has not settled. That is the default, so false
+    counts only if the request names this field. It is then short for an `expire_after` that
+    equals the topic's retention.
+    """
     backoff: timedelta | None
     """Back-off after the first failure; it doubles with each failure. In milliseconds, 1 to
     86,400,000; None: 1,000 ms.
@@ -1522,5 +1536,11 @@ class SubscriptionSettings(TypedDict, total=False):
     retry_for: timedelta | None
     """The policy applies when a message has failed for this long, and no longer after
     `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
-    are spread at random. None: off; `seriatim.FOREVER`: for ever.
+    are spread at random. None: off; `seriatim.FOREVER`: for ever. A new subscription gets an
+    hour, unless the request names this field or `max_deliveries`.
+    """
+    expire_after: timedelta | None
+    """Retention does not wait for unsettled messages that are older than this many milliseconds,
+    even if their group is parked. Those that it removes count as lost. None: see
+    `retain_unread`. Not with `steps` or `retain_unread`.
     """

@@ -208,6 +208,10 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """FAILED_PRECONDITION. The messages that a reader has are no longer the stored history, for
     example after a deletion or a restore. Drop them, and read again from the oldest message.
     """
+    ERROR_CODE_BACKLOG_FULL: _ErrorCode.ValueType  # 68
+    """RESOURCE_EXHAUSTED, retryable. Unsettled messages keep the partition at its size limit, or
+    beyond its retention while disk space is low. The message names the subscription and the group.
+    """
 
 class ErrorCode(_ErrorCode, metaclass=_ErrorCodeEnumTypeWrapper):
     """The codes that a node answers. They travel as text, without the prefix ERROR_CODE_. A code never
@@ -402,5 +406,9 @@ ERROR_CODE_REFUSED: ErrorCode.ValueType  # 66
 ERROR_CODE_READ_RESET: ErrorCode.ValueType  # 67
 """FAILED_PRECONDITION. The messages that a reader has are no longer the stored history, for
 example after a deletion or a restore. Drop them, and read again from the oldest message.
+"""
+ERROR_CODE_BACKLOG_FULL: ErrorCode.ValueType  # 68
+"""RESOURCE_EXHAUSTED, retryable. Unsettled messages keep the partition at its size limit, or
+beyond its retention while disk space is low. The message names the subscription and the group.
 """
 global___ErrorCode = ErrorCode

@@ -967,6 +967,7 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     EMITS_TO_FIELD_NUMBER: builtins.int
     TIMERS_IN_ORDER_FIELD_NUMBER: builtins.int
     RETRY_FOR_MS_FIELD_NUMBER: builtins.int
+    EXPIRE_AFTER_MS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     """1 to 128 of [A-Za-z0-9._-]."""
@@ -985,7 +986,10 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     1,000 to 3,600,000; 0: 30,000.
     """
     retain_unread: builtins.bool
-    """Retention keeps what this subscription has not settled."""
+    """Retention keeps what this subscription has not settled. That is the default, so false counts
+    only if the request names this field. It is then short for an `expire_after_ms` that equals the
+    topic's retention.
+    """
     backoff_ms: builtins.int
     """Back-off after the first failure; it doubles with each failure. Milliseconds, 1 to 86,400,000;
     0: 1,000.
@@ -1005,7 +1009,13 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     retry_for_ms: builtins.int
     """The policy applies when a message has failed for this many milliseconds, and no longer after
     `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-    spread at random. 0: off; 2^53 - 1: for ever.
+    spread at random. 0: off; 2^53 - 1: for ever. A new subscription gets an hour, unless the
+    request names this field or `max_deliveries`.
+    """
+    expire_after_ms: builtins.int
+    """Retention does not wait for unsettled messages that are older than this many milliseconds, even
+    if their group is parked. Those that it removes count as lost. 0: see `retain_unread`. Not with
+    `steps` or `retain_unread`.
     """
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
@@ -1032,8 +1042,9 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
         emits_to: collections.abc.Iterable[builtins.str] | None = ...,
         timers_in_order: builtins.bool = ...,
         retry_for_ms: builtins.int = ...,
+        expire_after_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "retry_for_ms", b"retry_for_ms", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "expire_after_ms", b"expire_after_ms", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "poison_policy", b"poison_policy", "retain_unread", b"retain_unread", "retry_for_ms", b"retry_for_ms", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
 
 global___CreateSubscriptionRequest = CreateSubscriptionRequest
 
@@ -1189,6 +1200,7 @@ class SubscriptionInfo(google.protobuf.message.Message):
     EMITS_TO_FIELD_NUMBER: builtins.int
     TIMERS_IN_ORDER_FIELD_NUMBER: builtins.int
     RETRY_FOR_MS_FIELD_NUMBER: builtins.int
+    EXPIRE_AFTER_MS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     name: builtins.str
     id: builtins.int
@@ -1213,6 +1225,8 @@ class SubscriptionInfo(google.protobuf.message.Message):
     steps: builtins.bool
     timers_in_order: builtins.bool
     retry_for_ms: builtins.int
+    expire_after_ms: builtins.int
+    """If it is above 0, `retain_unread` is false."""
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
     def __init__(
@@ -1238,8 +1252,9 @@ class SubscriptionInfo(google.protobuf.message.Message):
         emits_to: collections.abc.Iterable[builtins.str] | None = ...,
         timers_in_order: builtins.bool = ...,
         retry_for_ms: builtins.int = ...,
+        expire_after_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "retry_for_ms", b"retry_for_ms", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["backoff_max_ms", b"backoff_max_ms", "backoff_ms", b"backoff_ms", "dead_letter_topic", b"dead_letter_topic", "emits_to", b"emits_to", "expire_after_ms", b"expire_after_ms", "generation", b"generation", "id", b"id", "lease_ms", b"lease_ms", "max_deliveries", b"max_deliveries", "name", b"name", "paused", b"paused", "poison_policy", b"poison_policy", "ready", b"ready", "retain_unread", b"retain_unread", "retry_for_ms", b"retry_for_ms", "start", b"start", "start_offset", b"start_offset", "start_time_ms", b"start_time_ms", "steps", b"steps", "timers_in_order", b"timers_in_order", "topic", b"topic"]) -> None: ...
 
 global___SubscriptionInfo = SubscriptionInfo
 

@@ -93,10 +93,28 @@ export function settingsOf(
     deadLetterTopic: deadLetterTopic(state, topic, request),
     leaseMilliseconds: leaseMs,
     retainUnread,
+    ...(request.expireAfterMs && { expireAfterMilliseconds: request.expireAfterMs }),
     backoffMilliseconds: backoffMs,
     backoffMaxMilliseconds: backoffMaxMs,
     ...(request.retryForMs && { retryForMilliseconds: request.retryForMs }),
     ...stepSettings(state, request),
+  };
+}
+
+/** How long a new subscription retries, unless it names a limit. */
+const RETRY_FOR_MILLISECONDS = 3_600_000;
+
+/** Gives a new subscription the safe value of each setting whose 0 or false is not `named`. */
+export function withSafeDefaults(
+  request: CreateSubscriptionRequest,
+  named: readonly string[],
+): CreateSubscriptionRequest {
+  const lacks = (...names: string[]): boolean => !names.some((name) => named.includes(name));
+  return {
+    ...request,
+    ...(lacks('retainUnread', 'expireAfterMs') && { retainUnread: true }),
+    ...(lacks('maxDeliveries', 'retryForMs') && { retryForMs: RETRY_FOR_MILLISECONDS }),
+    ...(lacks('timersInOrder') && request.steps && { timersInOrder: true }),
   };
 }
 
@@ -214,6 +232,7 @@ export function subscriptionInfo(state: MetaView, subscription: SubscriptionView
     emitsTo: subscription.emitsTo?.flatMap((id) => state.topicById(id)?.name ?? []) ?? [],
     timersInOrder: subscription.timersInOrder ?? false,
     retryForMs: subscription.retryForMilliseconds ?? 0,
+    expireAfterMs: subscription.expireAfterMilliseconds ?? 0,
   };
 }
 

@@ -17,7 +17,13 @@ import { subscriptionAdmin } from '../../call-table.ts';
 import type { ApiContext, Handlers } from '../../context.ts';
 import { readyTopic, requireTopic } from '../../look-up.ts';
 import { catchUpAll } from '../catch-up-all.ts';
-import { changesOf, settingsOf, subscriptionInfo, withDefaults } from '../subscription-requests.ts';
+import {
+  changesOf,
+  settingsOf,
+  subscriptionInfo,
+  withDefaults,
+  withSafeDefaults,
+} from '../subscription-requests.ts';
 import {
   always,
   compareSettings,
@@ -46,6 +52,10 @@ const RULES: Rules<Values> = {
   retryForMs: { isSafer: (wanted, found, all) => wanted >= (found || sumOfBackoffs(all)), isRisk: skips },
   poisonPolicy: { isSafer: (wanted) => wanted === POISON_POLICY_PARK, isRisk: always },
   retainUnread: { isSafer: isOn, isRisk: always },
+  expireAfterMs: {
+    isSafer: (wanted, found) => found > 0 && (wanted === 0 || wanted > found),
+    isRisk: always,
+  },
   timersInOrder: { isSafer: isOn, isRisk: always },
   // The wanted list includes the found one.
   emitsTo: { isSafer: always },
@@ -74,7 +84,7 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
       async create() {
         if (firstOnly) refuseSuccessor(context, request);
         require(request, 'create the subscription');
-        return create(context, request, deadline);
+        return create(context, withSafeDefaults(request, fields), deadline);
       },
       compare(found) {
         if (fields.includes('steps')) refuseOtherSteps(request, found);
@@ -94,13 +104,14 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
   /** Clients of 0.2.0 call this. They expect a hint for each difference, and no refusal. */
   async CreateSubscription(context, request, deadline, caller) {
     const { state } = context;
-    const found = await create(context, request, deadline);
+    const fields = namedFields(NAMES, request, []);
+    const found = await create(context, withSafeDefaults(request, fields), deadline);
     const present = subscriptionInfo(state, found).emitsTo ?? [];
     const { size } = new Set([...present, ...(request.emitsTo ?? [])]);
     const grows = size > present.length && size <= EMIT_TOPICS_MAX;
     if (grows) await raise(context, found, request, ['emitsTo'], caller, deadline);
     const subscription = subscriptionInfo(state, (grows && state.subscriptionById(found.id)) || found);
-    const differences = compare(request, namedFields(NAMES, request, []), subscription);
+    const differences = compare(request, fields, subscription);
     const hints = [hintOf(whatOf(request), differences), targetsHint(request, subscription)];
     return { subscription, hint: hints.filter((hint) => hint !== '').join('\n') };
   },
@@ -123,10 +134,16 @@ function compare(
   fields: readonly Field[],
   subscription: SubscriptionInfo,
 ): Difference<SubscriptionSetting>[] {
-  const { steps = false, emitsTo = [], timersInOrder = false, retryForMs = 0 } = subscription;
-  const found: Values = { ...subscription, emitsTo, timersInOrder, retryForMs };
+  const {
+    steps = false,
+    emitsTo = [],
+    timersInOrder = false,
+    retryForMs = 0,
+    expireAfterMs = 0,
+  } = subscription;
+  const found: Values = { ...subscription, emitsTo, timersInOrder, retryForMs, expireAfterMs };
   const all = {
-    ...withDefaults({ timersInOrder: false, retryForMs: 0, ...request, steps }),
+    ...withDefaults({ timersInOrder: false, retryForMs: 0, expireAfterMs: 0, ...request, steps }),
     emitsTo: [...new Set([...emitsTo, ...(request.emitsTo ?? [])])],
   };
   const wanted = Object.fromEntries(fields.map((name) => [name, all[name]]));

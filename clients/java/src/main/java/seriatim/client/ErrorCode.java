@@ -195,6 +195,11 @@ public enum ErrorCode {
    * or a restore. Drop them, and read again from the oldest message.
    */
   READ_RESET(false),
+  /**
+   * Unsettled messages keep the partition at its size limit, or beyond its retention while disk
+   * space is low. The message names the subscription and the group.
+   */
+  BACKLOG_FULL(true),
   /** The client has refused an argument or a setting. */
   INVALID_ARGUMENT(false),
   /** The producer's buffer is full, or too many calls wait for replies. */

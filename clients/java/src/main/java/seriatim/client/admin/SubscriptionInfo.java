@@ -114,6 +114,11 @@ public final class SubscriptionInfo {
     return Duration.ofMillis(wire.getRetryForMs());
   }
 
+  /** If it is above 0, {@code retainUnread} is false. */
+  public Duration expireAfter() {
+    return Duration.ofMillis(wire.getExpireAfterMs());
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof SubscriptionInfo that && wire.equals(that.wire);

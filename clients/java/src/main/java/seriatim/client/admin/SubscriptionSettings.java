@@ -69,7 +69,11 @@ public final class SubscriptionSettings {
     return this;
   }
 
-  /** Retention keeps what this subscription has not settled. */
+  /**
+   * Retention keeps what this subscription has not settled. That is the default, so false counts
+   * only if the request names this field. It is then short for an {@code expireAfter} that equals
+   * the topic's retention.
+   */
   public SubscriptionSettings retainUnread(boolean value) {
     wire.setRetainUnread(value);
     changed.add("retain_unread");
@@ -130,11 +134,23 @@ public final class SubscriptionSettings {
   /**
    * The policy applies when a message has failed for this long, and no longer after {@code
    * maxDeliveries} failures. Only crashes of consumers still count for that limit. The pauses are
-   * spread at random. 0: off; {@link Admin#FOREVER}: for ever.
+   * spread at random. 0: off; {@link Admin#FOREVER}: for ever. A new subscription gets an hour,
+   * unless the request names this field or {@code maxDeliveries}.
    */
   public SubscriptionSettings retryFor(Duration value) {
     wire.setRetryForMs(WireValues.millisOrForever(value));
     changed.add("retry_for_ms");
+    return this;
+  }
+
+  /**
+   * Retention does not wait for unsettled messages that are older than this many milliseconds, even
+   * if their group is parked. Those that it removes count as lost. 0: see {@code retainUnread}. Not
+   * with {@code steps} or {@code retainUnread}.
+   */
+  public SubscriptionSettings expireAfter(Duration value) {
+    wire.setExpireAfterMs(WireValues.millis(value));
+    changed.add("expire_after_ms");
     return this;
   }
 
