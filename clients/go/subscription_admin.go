@@ -147,7 +147,12 @@ func (s *subscription[T]) declare(
 	if err != nil {
 		return nil, err
 	}
-	return copyReport(response.Report, config.Report), nil
+	report := copyReport(response.Report, config.Report)
+	if report.RemovedMessages > 0 {
+		s.topic.client.transport.log.Warn("seriatim: the new subscription misses messages that retention has removed",
+			"topic", s.topic.name, "subscription", s.name, "upTo", report.RemovedMessages)
+	}
+	return report, nil
 }
 
 // Describe gives the subscription's settings, and the lag of each partition.

@@ -30,7 +30,7 @@ func TestCreateAndEnsureGiveTheNodesReport(t *testing.T) {
 	n := startNode(t, func(n *fakeNode) { n.subscribes = true })
 	topic := numbers(n)
 	answer := &pb.DeclarationReport{Kept: []*pb.SettingDifference{{Setting: "a", Found: "1", Wanted: "2"}}}
-	const want = "{false [] [{a 1 2}]}"
+	const want = "{false [] [{a 1 2}] 0}"
 
 	var report DeclarationReport
 	created := errorInBackground(func() error {
@@ -50,6 +50,19 @@ func TestCreateAndEnsureGiveTheNodesReport(t *testing.T) {
 	call.responses <- &pb.DeclareSubscriptionResponse{Report: answer}
 	equal(t, fmt.Sprint(*receive(t, ensured).value), want)
 	equal(t, len(n.log), 0)
+}
+
+func TestCreateLogsThatRetentionHasRemovedMessages(t *testing.T) {
+	n := startNode(t, func(n *fakeNode) { n.subscribes = true })
+	var report DeclarationReport
+	created := errorInBackground(func() error {
+		return numbers(n).Subscription("s").Create(t.Context(), SubscriptionConfig{Report: &report})
+	})
+	_, call := next[*pb.DeclareSubscriptionRequest](n)
+	call.responses <- &pb.DeclareSubscriptionResponse{Report: &pb.DeclarationReport{RemovedMessages: 7}}
+	must(t, receive(t, created))
+	equal(t, report.RemovedMessages, 7)
+	n.logged("retention has removed", "subscription=s", "upTo=7")
 }
 
 func TestRetryingGroupsAreListedAndResolvedLikeTheOthers(t *testing.T) {

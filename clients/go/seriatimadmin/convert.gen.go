@@ -936,6 +936,7 @@ func decodeDeclarationReport(
 	out.Created = in.Created
 	out.Changed = decodeAll(in.Changed, decodeSettingDifference)
 	out.Kept = decodeAll(in.Kept, decodeSettingDifference)
+	out.RemovedMessages = in.RemovedMessages
 	return out
 }
 
@@ -1613,6 +1614,7 @@ func decodePartitionLag(
 	out.Unsent = in.Unsent
 	out.GroupsBlocked = in.GroupsBlocked
 	out.GroupsRetrying = in.GroupsRetrying
+	out.RemovedBeforeStart = in.RemovedBeforeStart
 	return out
 }
 
@@ -1664,6 +1666,7 @@ func decodePartitionReset(
 	out.ToOffset = in.ToOffset
 	out.RepeatedMessages = in.RepeatedMessages
 	out.SkippedMessages = in.SkippedMessages
+	out.RemovedMessages = in.RemovedMessages
 	return out
 }
 

@@ -578,6 +578,10 @@ type DeclarationReport struct {
 
 	// The settings that differ from the request, and stay as they are.
 	Kept []SettingDifference
+
+	// Only for a subscription that was created: up to this many messages that its start asks for
+	// are missing, because retention had removed them.
+	RemovedMessages uint64
 }
 
 // SettingDifference is a part of a request or a response. A setting whose value was not the wanted
@@ -1649,6 +1653,10 @@ type PartitionLag struct {
 
 	// Groups whose head has failed, and gets another attempt without an operator.
 	GroupsRetrying uint64
+
+	// The `removed_messages` of the subscription's creation or last reset. They are not part of
+	// Lost.
+	RemovedBeforeStart uint64
 }
 
 // GroupLag is a part of a request or a response.
@@ -1720,6 +1728,10 @@ type PartitionReset struct {
 
 	// Unsettled messages before the new start, which are skipped.
 	SkippedMessages uint64
+
+	// Messages that the start asks for, but that retention has removed already. It is an upper
+	// bound: the groups and the times of removed messages are no longer known.
+	RemovedMessages uint64
 }
 
 // PauseSubscriptionRequest is the request of [Client.PauseSubscription].

@@ -1425,9 +1425,12 @@ type DeclarationReport struct {
 	// The settings that have changed.
 	Changed []*SettingDifference `protobuf:"bytes,2,rep,name=changed,proto3" json:"changed,omitempty"`
 	// The settings that differ from the request, and stay as they are.
-	Kept          []*SettingDifference `protobuf:"bytes,3,rep,name=kept,proto3" json:"kept,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Kept []*SettingDifference `protobuf:"bytes,3,rep,name=kept,proto3" json:"kept,omitempty"`
+	// Only for a subscription that was created: up to this many messages that its start asks for are
+	// missing, because retention had removed them.
+	RemovedMessages uint64 `protobuf:"varint,4,opt,name=removed_messages,json=removedMessages,proto3" json:"removed_messages,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *DeclarationReport) Reset() {
@@ -1479,6 +1482,13 @@ func (x *DeclarationReport) GetKept() []*SettingDifference {
 		return x.Kept
 	}
 	return nil
+}
+
+func (x *DeclarationReport) GetRemovedMessages() uint64 {
+	if x != nil {
+		return x.RemovedMessages
+	}
+	return 0
 }
 
 // A setting whose value was not the wanted one.
@@ -5792,11 +5802,12 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x06ensure\x18\x03 \x01(\bR\x06ensure\"|\n" +
 	"\x14DeclareTopicResponse\x12,\n" +
 	"\x05topic\x18\x01 \x01(\v2\x16.seriatim.v1.TopicInfoR\x05topic\x126\n" +
-	"\x06report\x18\x02 \x01(\v2\x1e.seriatim.v1.DeclarationReportR\x06report\"\x9b\x01\n" +
+	"\x06report\x18\x02 \x01(\v2\x1e.seriatim.v1.DeclarationReportR\x06report\"\xc6\x01\n" +
 	"\x11DeclarationReport\x12\x18\n" +
 	"\acreated\x18\x01 \x01(\bR\acreated\x128\n" +
 	"\achanged\x18\x02 \x03(\v2\x1e.seriatim.v1.SettingDifferenceR\achanged\x122\n" +
-	"\x04kept\x18\x03 \x03(\v2\x1e.seriatim.v1.SettingDifferenceR\x04kept\"[\n" +
+	"\x04kept\x18\x03 \x03(\v2\x1e.seriatim.v1.SettingDifferenceR\x04kept\x12)\n" +
+	"\x10removed_messages\x18\x04 \x01(\x04R\x0fremovedMessages\"[\n" +
 	"\x11SettingDifference\x12\x18\n" +
 	"\asetting\x18\x01 \x01(\tR\asetting\x12\x14\n" +
 	"\x05found\x18\x02 \x01(\tR\x05found\x12\x16\n" +

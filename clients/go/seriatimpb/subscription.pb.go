@@ -172,7 +172,8 @@ const (
 	ConsumeEventKind_CONSUME_EVENT_KIND_HELD ConsumeEventKind = 1
 	// Stop work on this group: its settlements are refused.
 	ConsumeEventKind_CONSUME_EVENT_KIND_LEASE_LOST ConsumeEventKind = 2
-	// Retention removed messages before this subscription delivered them.
+	// Retention removed messages before this subscription delivered them. The first consumer after a
+	// creation or a reset also gets it for `removed_before_start` of PartitionLag.
 	ConsumeEventKind_CONSUME_EVENT_KIND_FELL_BEHIND ConsumeEventKind = 3
 	// The node shuts down and sends no more messages. Settle, then open streams to the new leaders.
 	// The event can come again just before the stream ends, with the code ALL_ANSWERED.
@@ -2545,8 +2546,10 @@ type PartitionLag struct {
 	GroupsBlocked uint64 `protobuf:"varint,14,opt,name=groups_blocked,json=groupsBlocked,proto3" json:"groups_blocked,omitempty"`
 	// Groups whose head has failed, and gets another attempt without an operator.
 	GroupsRetrying uint64 `protobuf:"varint,15,opt,name=groups_retrying,json=groupsRetrying,proto3" json:"groups_retrying,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// The `removed_messages` of the subscription's creation or last reset. They are not part of `lost`.
+	RemovedBeforeStart uint64 `protobuf:"varint,16,opt,name=removed_before_start,json=removedBeforeStart,proto3" json:"removed_before_start,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *PartitionLag) Reset() {
@@ -2680,6 +2683,13 @@ func (x *PartitionLag) GetGroupsBlocked() uint64 {
 func (x *PartitionLag) GetGroupsRetrying() uint64 {
 	if x != nil {
 		return x.GroupsRetrying
+	}
+	return 0
+}
+
+func (x *PartitionLag) GetRemovedBeforeStart() uint64 {
+	if x != nil {
+		return x.RemovedBeforeStart
 	}
 	return 0
 }
@@ -3016,6 +3026,9 @@ type PartitionReset struct {
 	RepeatedMessages uint64 `protobuf:"varint,4,opt,name=repeated_messages,json=repeatedMessages,proto3" json:"repeated_messages,omitempty"`
 	// Unsettled messages before the new start, which are skipped.
 	SkippedMessages uint64 `protobuf:"varint,5,opt,name=skipped_messages,json=skippedMessages,proto3" json:"skipped_messages,omitempty"`
+	// Messages that the start asks for, but that retention has removed already. It is an upper bound:
+	// the groups and the times of removed messages are no longer known.
+	RemovedMessages uint64 `protobuf:"varint,6,opt,name=removed_messages,json=removedMessages,proto3" json:"removed_messages,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -3081,6 +3094,13 @@ func (x *PartitionReset) GetRepeatedMessages() uint64 {
 func (x *PartitionReset) GetSkippedMessages() uint64 {
 	if x != nil {
 		return x.SkippedMessages
+	}
+	return 0
+}
+
+func (x *PartitionReset) GetRemovedMessages() uint64 {
+	if x != nil {
+		return x.RemovedMessages
 	}
 	return 0
 }
@@ -6283,7 +6303,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x19.seriatim.v1.PartitionLagR\n" +
 	"partitions\x12-\n" +
-	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\xf7\x03\n" +
+	"\x06groups\x18\x03 \x03(\v2\x15.seriatim.v1.GroupLagR\x06groups\"\xa9\x04\n" +
 	"\fPartitionLag\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1c\n" +
 	"\tunsettled\x18\x02 \x01(\x04R\tunsettled\x12\x14\n" +
@@ -6301,7 +6321,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x0econsumer_names\x18\f \x03(\tR\rconsumerNames\x12\x16\n" +
 	"\x06unsent\x18\r \x01(\x04R\x06unsent\x12%\n" +
 	"\x0egroups_blocked\x18\x0e \x01(\x04R\rgroupsBlocked\x12'\n" +
-	"\x0fgroups_retrying\x18\x0f \x01(\x04R\x0egroupsRetrying\"\x8b\x01\n" +
+	"\x0fgroups_retrying\x18\x0f \x01(\x04R\x0egroupsRetrying\x120\n" +
+	"\x14removed_before_start\x18\x10 \x01(\x04R\x12removedBeforeStart\"\x8b\x01\n" +
 	"\bGroupLag\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1c\n" +
@@ -6327,14 +6348,15 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"generation\x12;\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x1b.seriatim.v1.PartitionResetR\n" +
-	"partitions\"\xc4\x01\n" +
+	"partitions\"\xef\x01\n" +
 	"\x0ePartitionReset\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vfrom_offset\x18\x02 \x01(\x04R\n" +
 	"fromOffset\x12\x1b\n" +
 	"\tto_offset\x18\x03 \x01(\x04R\btoOffset\x12+\n" +
 	"\x11repeated_messages\x18\x04 \x01(\x04R\x10repeatedMessages\x12)\n" +
-	"\x10skipped_messages\x18\x05 \x01(\x04R\x0fskippedMessages\"~\n" +
+	"\x10skipped_messages\x18\x05 \x01(\x04R\x0fskippedMessages\x12)\n" +
+	"\x10removed_messages\x18\x06 \x01(\x04R\x0fremovedMessages\"~\n" +
 	"\x18PauseSubscriptionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +

@@ -119,6 +119,12 @@ def test_a_report_has_what_alter_takes(node, client, field, texts, values):
         subscription.alter(**{kept.setting: kept.wanted})
 
 
+def test_create_logs_that_retention_has_removed_messages(node, client, caplog):
+    node.report = {"created": True, "removed_messages": 7}
+    assert client.topic("t").subscription("s").create().removed_messages == 7
+    assert "subscription s of topic t misses up to 7 messages" in caplog.text
+
+
 @pytest.mark.parametrize("limit", [FOREVER, timedelta.max])
 def test_forever_goes_to_the_node_and_back(limit):
     fields = wire_fields(subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR, {"retry_for": limit})

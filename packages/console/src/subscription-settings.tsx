@@ -1,7 +1,9 @@
 import type { Overview, SubscriptionInfo } from '@seriatim/protocol';
-import { count, span } from '@seriatim/protocol/words';
+import { count, removedText, span } from '@seriatim/protocol/words';
+import { call } from './api.ts';
 import { clockTime, number } from './parts.tsx';
 import { SettingsCard } from './settings-card.tsx';
+import { useAnswer } from './use-answer.ts';
 
 /** The API accepts later times than a Date can hold. */
 const DATE_MAX = 8.64e15;
@@ -28,7 +30,7 @@ export function SubscriptionSettings({ overview, info }: { overview: Overview; i
     'First back-off': span(info.backoffMs),
     'Longest back-off': span(info.backoffMaxMs),
     'Lease time': span(info.leaseMs),
-    'Retains unread': yesOrNo(info.retainUnread),
+    'Unsettled messages expire': expiryText(info),
     'Started at': starts[info.start],
     Steps: yesOrNo(info.steps),
     ...(info.steps && {
@@ -36,5 +38,24 @@ export function SubscriptionSettings({ overview, info }: { overview: Overview; i
       'Timers in order': yesOrNo(info.timersInOrder),
     }),
   };
-  return <SettingsCard overview={overview} of="subscription" facts={facts} />;
+  return (
+    <>
+      <SettingsCard overview={overview} of="subscription" facts={facts} />
+      <RemovedBeforeStart info={info} />
+    </>
+  );
+}
+
+function expiryText({ expireAfterMs, retainUnread }: SubscriptionInfo): string {
+  if (retainUnread) return 'never';
+  return expireAfterMs ? `after ${span(expireAfterMs)}` : "with the topic's retention";
+}
+
+function RemovedBeforeStart({ info: { generation, name, topic } }: { info: SubscriptionInfo }) {
+  const { value } = useAnswer(
+    (signal) => call('DescribeSubscription', { topic, name, topGroups: 0, quick: true }, signal),
+    [topic, name, generation],
+  );
+  const removed = value?.partitions.reduce((sum, one) => sum + (one.removedBeforeStart ?? 0), 0) ?? 0;
+  return removed > 0 ? <p class="notice">{removedText(removed)}</p> : null;
 }

@@ -28,6 +28,9 @@ const READ_BY_HAND = new Set(['OrderedProduceRequest', 'ProduceRequest', 'Ordere
 const WITH_RAW_MESSAGE = new Set(['TimerChange', 'Emit']);
 /** Fields that most messages leave out. */
 const OPTIONAL = new Set([
+  'DeclarationReport.removedMessages',
+  'PartitionLag.removedBeforeStart',
+  'PartitionReset.removedMessages',
   'CreateSubscriptionRequest.expireAfterMs',
   'SubscriptionInfo.expireAfterMs',
   'FetchRequest.wholeTopic',

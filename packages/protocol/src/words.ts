@@ -32,6 +32,10 @@ export function count(number: number, noun: string): string {
   return `${number.toLocaleString('en')} ${noun}${number === 1 ? '' : 's'}`;
 }
 
+/** Says that a subscription misses up to this many messages from its start on. */
+export const removedText = (messages: number): string =>
+  `The history is incomplete: retention has removed up to ${count(messages, 'message')} that this start asks for.`;
+
 /** Writes bytes: `640 bytes`, `1.5 MB`. */
 export function size(bytes: number): string {
   if (bytes < 1_000) return count(bytes, 'byte');

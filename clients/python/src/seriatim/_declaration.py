@@ -34,6 +34,8 @@ class Declaration:
     changed: list[Difference]
     kept: list[Difference]
     """The settings that differ from yours, and stay as they are."""
+    removed_messages: int = 0
+    """A new subscription misses up to this many messages, because retention had removed them."""
 
 
 def declaration_of(report: admin.DeclarationReport | None, settings: Descriptor) -> Declaration:
@@ -42,7 +44,8 @@ def declaration_of(report: admin.DeclarationReport | None, settings: Descriptor)
         return Difference(one.setting.removesuffix("_ms"), _value_of(one.found, field), _value_of(one.wanted, field))
 
     found = present(report)
-    return Declaration(found.created, list(map(difference_of, found.changed)), list(map(difference_of, found.kept)))
+    changed, kept = list(map(difference_of, found.changed)), list(map(difference_of, found.kept))
+    return Declaration(found.created, changed, kept, found.removed_messages)
 
 
 def _value_of(text: str, field: FieldDescriptor) -> object:

@@ -11,6 +11,7 @@ from ._client import Client
 from ._codecs import encoded
 from ._declaration import Declaration, declaration_of
 from ._errors import InvalidArgumentError, SeriatimError, require
+from ._log import log
 from ._producer import Producer
 from ._receipt import Receipt
 from ._step import Codecs, Step
@@ -263,7 +264,11 @@ class Subscription(Generic[V, S, R]):
         named = list(changed_fields(_SETTINGS, settings))
         values = CreateSubscriptionRequest(topic=self.topic, name=self.name, **settings)
         response = self._admin.declare_subscription(subscription=values, named=named, ensure=ensure)
-        return declaration_of(response.report, _SETTINGS)
+        declaration = declaration_of(response.report, _SETTINGS)
+        if removed := declaration.removed_messages:
+            text = "subscription %s of topic %s misses up to %d messages that retention has removed"
+            log.warning(text, self.name, self.topic, removed)
+        return declaration
 
     def _decode_state(self, group: str, data: bytes, code: str = "") -> S:
         if code:

@@ -12,7 +12,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { POSTPONED_TIME_LEVEL } from '../meta/levels.ts';
+import { POSTPONED_TIME_LEVEL, REMOVED_COUNT_LEVEL } from '../meta/levels.ts';
 import {
   awaitedRoute,
   type CompressionConfig,
@@ -198,6 +198,7 @@ export class NodePartitions implements LocalPartitions {
       isNamedProducer: (producerId) => state.isNamedProducer(producerId),
       isAlwaysFenced: (producerId) => state.isAlwaysFenced(producerId),
       keepsPostponedTime: () => state.featureLevel >= POSTPONED_TIME_LEVEL,
+      keepsRemovedCount: () => state.featureLevel >= REMOVED_COUNT_LEVEL,
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,
       stateCache: this.stateCache,

@@ -74,6 +74,7 @@ export const ALONE = {
   onCleanup: () => {},
   holdsTimers: () => false,
   keepsPostponedTime: (): boolean => true,
+  keepsRemovedCount: (): boolean => true,
   quietTopics: { note: () => {}, recentLoad: () => 0, hasOther: () => false, isBusy: () => false },
   timerPace: { sliceTimers: 128, fired: () => 0 },
   diskTakesBacklog: () => true,

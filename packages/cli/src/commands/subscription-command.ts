@@ -8,7 +8,7 @@ import type {
   SubscriptionStart,
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
-import { about, count, fromNow, size, span } from '@seriatim/protocol/words';
+import { about, count, fromNow, removedText, size, span } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
@@ -135,6 +135,7 @@ export async function createSubscription(
     admin.subscriptions.create({ topic, name, start, steps, ...settings }, call),
   );
   noteKept(terminal, 'subscription', [topic, name], made.kept);
+  noteRemoved(terminal, [made.removedMessages]);
   if (options.json) await writeJson(terminal, made);
   else await writeTable(terminal, [made], SUBSCRIPTIONS);
 }
@@ -332,7 +333,17 @@ export async function resetSubscription(
   const leftOut = resetSum(reset, 'skippedMessages');
   const would = dryRun ? 'would be' : 'are';
   note(terminal, `\n${again} ${would} delivered again, ${leftOut.toLocaleString('en')} ${would} left out`);
+  noteRemoved(
+    terminal,
+    reset.partitions.map(({ removedMessages }) => removedMessages),
+  );
   if (dryRun) note(terminal, 'Nothing was changed. Without --dry-run the command does it.');
+}
+
+/** Says so if the subscription's start asks for removed messages. */
+function noteRemoved(terminal: Terminal, counts: readonly (number | undefined)[]): void {
+  const removed = counts.reduce((sum: number, one = 0) => sum + one, 0);
+  if (removed > 0) note(terminal, removedText(removed));
 }
 
 const resetSum = (
@@ -489,4 +500,8 @@ async function writeLag(
     ...(unsent > 0 ? [`${sumText(unsent, 'message', isComplete)} unsent`] : []),
   ];
   await writeSummary(terminal, facts.join(', '));
+  noteRemoved(
+    terminal,
+    partitions.map(({ removedBeforeStart }) => removedBeforeStart),
+  );
 }

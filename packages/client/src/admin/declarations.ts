@@ -37,10 +37,15 @@ export interface DeclarationReport {
   readonly changed: readonly SettingDifference[];
   /** The settings that differ from yours, and stay as they are. */
   readonly kept: readonly SettingDifference[];
+  /**
+   * Only if it has created a subscription whose start asks for messages that retention has removed.
+   * Up to this many are missing.
+   */
+  readonly removedMessages?: number;
 }
 
 /** What `create` gives: the topic or subscription, and how it differs from yours. */
-export type Created<Found> = Found & Pick<DeclarationReport, 'kept'>;
+export type Created<Found> = Found & Pick<DeclarationReport, 'kept' | 'removedMessages'>;
 
 const SETTINGS: ReadonlyMap<string, Setting> = new Map(
   Object.entries({ ...TOPIC_SETTINGS, ...SUBSCRIPTION_SETTINGS }).map(([name, one]) => [
@@ -54,8 +59,13 @@ export const namedIn = (given: object, fields: readonly string[]): string[] =>
   fields.filter((field) => optionName(field) in given).map(protoName);
 
 export function reportOf(report: ReportedDeclaration | null): DeclarationReport {
-  const { created, changed, kept } = present(report, 'the declaration');
-  return { created, changed: changed.map(differenceOf), kept: kept.map(differenceOf) };
+  const { created, changed, kept, removedMessages } = present(report, 'the declaration');
+  return {
+    created,
+    changed: changed.map(differenceOf),
+    kept: kept.map(differenceOf),
+    ...(removedMessages ? { removedMessages } : {}),
+  };
 }
 
 export async function declareSubscription(

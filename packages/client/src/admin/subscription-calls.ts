@@ -229,7 +229,8 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
     async create(subscription, options = {}) {
       const mode = { ensure: false, firstOnly: false };
       const { found, report } = await declareSubscription(sender, subscription, mode, options);
-      return { ...found, kept: report.kept };
+      const { kept, removedMessages } = report;
+      return { ...found, kept, ...(removedMessages !== undefined && { removedMessages }) };
     },
 
     async ensure(subscription, options = {}) {

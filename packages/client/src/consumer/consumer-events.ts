@@ -25,7 +25,10 @@ export interface ConsumerEvents {
   parked: [ParkedEvent];
   /** A handler has run for `handlerWarning` of {@link Consumer.run}, and still runs. */
   slow: [SlowEvent];
-  /** Retention removed messages of a group before this subscription delivered them. */
+  /**
+   * Retention removed messages before this subscription delivered them. The first consumer after a
+   * creation or a reset also gets it if the start asks for messages that were removed already.
+   */
   fellBehind: [FellBehindEvent];
   /**
    * The consumer has not heard from some partitions for 3 s, and keeps trying. Without a listener,
@@ -89,6 +92,7 @@ export interface ParkedEvent {
 export interface FellBehindEvent {
   readonly topic: string;
   readonly partition: number;
+  /** Empty: the messages may be of any group, and the sequences are offsets plus 1. */
   readonly group: string;
   readonly routeEpoch: number;
   readonly firstSequence: number;

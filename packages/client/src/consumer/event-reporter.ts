@@ -1,5 +1,5 @@
 import type { EventEmitter } from 'node:events';
-import { reasonInOneLine } from '@seriatim/protocol/words';
+import { count, reasonInOneLine } from '@seriatim/protocol/words';
 import type { ClientClock } from '../contracts/ports.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import { emitWarning, writeLine } from '../contracts/standard-error.ts';
@@ -24,8 +24,10 @@ const LINES: {
     `${messageOf(event)} is parked, and its group waits for an operator: ${reasonInOneLine(event.reason)}`,
   slow: (event) =>
     `the handler of ${messageOf(event)} has run for ${event.milliseconds} ms, and its group waits; handlerTimeout sets a limit`,
-  fellBehind: ({ topic, group, firstSequence, lastSequence }) =>
-    `retention removed messages ${firstSequence} to ${lastSequence} of group "${group}" in topic ${topic} before they were handled`,
+  fellBehind: ({ topic, partition, group, firstSequence, lastSequence }) =>
+    group === ''
+      ? `retention removed up to ${count(lastSequence - firstSequence + 1, 'message')} of partition ${partition} in topic ${topic} that this subscription has not handled`
+      : `retention removed messages ${firstSequence} to ${lastSequence} of group "${group}" in topic ${topic} before they were handled`,
 };
 
 /**

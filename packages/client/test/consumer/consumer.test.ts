@@ -244,6 +244,14 @@ describe('Consumer, message by message', () => {
     });
     await clock.pass(5);
     expect(lines.mock.calls).toEqual([[expect.stringContaining('removed messages 3 to 9 of group "g"')]]);
+    subscriptions.streams[0]?.tell({
+      kind: CONSUME_EVENT_KIND_FELL_BEHIND,
+      group: '',
+      ...nothing,
+      ...numbers,
+    });
+    await clock.pass(5);
+    expect(lines.mock.lastCall?.[0]).toContain('removed up to 7 messages of partition 0 in topic t');
     lines.mockRestore();
     await clock.until(member.close());
   });

@@ -1038,7 +1038,10 @@ export const CONSUME_EVENT_KIND_UNSPECIFIED = 0;
 export const CONSUME_EVENT_KIND_HELD = 1;
 /** Stop work on this group: its settlements are refused. */
 export const CONSUME_EVENT_KIND_LEASE_LOST = 2;
-/** Retention removed messages before this subscription delivered them. */
+/**
+ * Retention removed messages before this subscription delivered them. The first consumer after a
+ * creation or a reset also gets it for `removed_before_start` of PartitionLag.
+ */
 export const CONSUME_EVENT_KIND_FELL_BEHIND = 3;
 /**
  * The node shuts down and sends no more messages. Settle, then open streams to the new leaders. The
@@ -1374,6 +1377,11 @@ export interface DeclarationReport {
   readonly changed: readonly SettingDifference[];
   /** The settings that differ from the request, and stay as they are. */
   readonly kept: readonly SettingDifference[];
+  /**
+   * Only for a subscription that was created: up to this many messages that its start asks for are
+   * missing, because retention had removed them.
+   */
+  readonly removedMessages?: number;
 }
 
 /** A setting whose value was not the wanted one. */
@@ -2864,6 +2872,11 @@ export interface PartitionLag {
   readonly groupsBlocked: number;
   /** Groups whose head has failed, and gets another attempt without an operator. */
   readonly groupsRetrying: number;
+  /**
+   * The `removed_messages` of the subscription's creation or last reset. They are not part of
+   * `lost`.
+   */
+  readonly removedBeforeStart?: number;
 }
 
 export interface GroupLag {
@@ -2912,6 +2925,11 @@ export interface PartitionReset {
   readonly repeatedMessages: number;
   /** Unsettled messages before the new start, which are skipped. */
   readonly skippedMessages: number;
+  /**
+   * Messages that the start asks for, but that retention has removed already. It is an upper bound:
+   * the groups and the times of removed messages are no longer known.
+   */
+  readonly removedMessages?: number;
 }
 
 export interface PauseSubscriptionRequest {

@@ -363,6 +363,10 @@ class DeclarationReport:
     """The settings that have changed."""
     kept: Sequence[SettingDifference] = ()
     """The settings that differ from the request, and stay as they are."""
+    removed_messages: int = 0
+    """Only for a subscription that was created: up to this many messages that its start asks for
+    are missing, because retention had removed them.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1075,6 +1079,10 @@ class PartitionLag:
     """Groups that get no lease, because one of their sends is stuck."""
     groups_retrying: int = 0
     """Groups whose head has failed, and gets another attempt without an operator."""
+    removed_before_start: int = 0
+    """The `removed_messages` of the subscription's creation or last reset. They are not part of
+    `lost`.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1110,6 +1118,10 @@ class PartitionReset:
     """Settled messages after the new start, which are delivered again."""
     skipped_messages: int = 0
     """Unsettled messages before the new start, which are skipped."""
+    removed_messages: int = 0
+    """Messages that the start asks for, but that retention has removed already. It is an upper
+    bound: the groups and the times of removed messages are no longer known.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -715,8 +715,13 @@ class DeclarationReport(google.protobuf.message.Message):
     CREATED_FIELD_NUMBER: builtins.int
     CHANGED_FIELD_NUMBER: builtins.int
     KEPT_FIELD_NUMBER: builtins.int
+    REMOVED_MESSAGES_FIELD_NUMBER: builtins.int
     created: builtins.bool
     """It was missing. Calls at the same moment can all get true, and a repeated call gets false."""
+    removed_messages: builtins.int
+    """Only for a subscription that was created: up to this many messages that its start asks for are
+    missing, because retention had removed them.
+    """
     @property
     def changed(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___SettingDifference]:
         """The settings that have changed."""
@@ -731,8 +736,9 @@ class DeclarationReport(google.protobuf.message.Message):
         created: builtins.bool = ...,
         changed: collections.abc.Iterable[global___SettingDifference] | None = ...,
         kept: collections.abc.Iterable[global___SettingDifference] | None = ...,
+        removed_messages: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["changed", b"changed", "created", b"created", "kept", b"kept"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["changed", b"changed", "created", b"created", "kept", b"kept", "removed_messages", b"removed_messages"]) -> None: ...
 
 global___DeclarationReport = DeclarationReport
 

@@ -143,7 +143,9 @@ class _ConsumeEventKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrappe
     CONSUME_EVENT_KIND_LEASE_LOST: _ConsumeEventKind.ValueType  # 2
     """Stop work on this group: its settlements are refused."""
     CONSUME_EVENT_KIND_FELL_BEHIND: _ConsumeEventKind.ValueType  # 3
-    """Retention removed messages before this subscription delivered them."""
+    """Retention removed messages before this subscription delivered them. The first consumer after a
+    creation or a reset also gets it for `removed_before_start` of PartitionLag.
+    """
     CONSUME_EVENT_KIND_DRAINING: _ConsumeEventKind.ValueType  # 4
     """The node shuts down and sends no more messages. Settle, then open streams to the new leaders.
     The event can come again just before the stream ends, with the code ALL_ANSWERED.
@@ -173,7 +175,9 @@ CONSUME_EVENT_KIND_HELD: ConsumeEventKind.ValueType  # 1
 CONSUME_EVENT_KIND_LEASE_LOST: ConsumeEventKind.ValueType  # 2
 """Stop work on this group: its settlements are refused."""
 CONSUME_EVENT_KIND_FELL_BEHIND: ConsumeEventKind.ValueType  # 3
-"""Retention removed messages before this subscription delivered them."""
+"""Retention removed messages before this subscription delivered them. The first consumer after a
+creation or a reset also gets it for `removed_before_start` of PartitionLag.
+"""
 CONSUME_EVENT_KIND_DRAINING: ConsumeEventKind.ValueType  # 4
 """The node shuts down and sends no more messages. Settle, then open streams to the new leaders.
 The event can come again just before the stream ends, with the code ALL_ANSWERED.
@@ -1366,6 +1370,7 @@ class PartitionLag(google.protobuf.message.Message):
     UNSENT_FIELD_NUMBER: builtins.int
     GROUPS_BLOCKED_FIELD_NUMBER: builtins.int
     GROUPS_RETRYING_FIELD_NUMBER: builtins.int
+    REMOVED_BEFORE_START_FIELD_NUMBER: builtins.int
     partition: builtins.int
     unsettled: builtins.int
     """Stored messages that are not settled."""
@@ -1389,6 +1394,8 @@ class PartitionLag(google.protobuf.message.Message):
     """Groups that get no lease, because one of their sends is stuck."""
     groups_retrying: builtins.int
     """Groups whose head has failed, and gets another attempt without an operator."""
+    removed_before_start: builtins.int
+    """The `removed_messages` of the subscription's creation or last reset. They are not part of `lost`."""
     @property
     def consumer_names(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """Names of the consumers, sorted; several may have the same."""
@@ -1411,8 +1418,9 @@ class PartitionLag(google.protobuf.message.Message):
         unsent: builtins.int = ...,
         groups_blocked: builtins.int = ...,
         groups_retrying: builtins.int = ...,
+        removed_before_start: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_blocked", b"groups_blocked", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "groups_retrying", b"groups_retrying", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "unsent", b"unsent", "unsettled", b"unsettled"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "consumer_names", b"consumer_names", "consumers", b"consumers", "floor", b"floor", "groups_behind", b"groups_behind", "groups_blocked", b"groups_blocked", "groups_held", b"groups_held", "groups_parked", b"groups_parked", "groups_retrying", b"groups_retrying", "high_watermark", b"high_watermark", "lost", b"lost", "oldest_unsettled_ms", b"oldest_unsettled_ms", "partition", b"partition", "removed_before_start", b"removed_before_start", "unsent", b"unsent", "unsettled", b"unsettled"]) -> None: ...
 
 global___PartitionLag = PartitionLag
 
@@ -1542,6 +1550,7 @@ class PartitionReset(google.protobuf.message.Message):
     TO_OFFSET_FIELD_NUMBER: builtins.int
     REPEATED_MESSAGES_FIELD_NUMBER: builtins.int
     SKIPPED_MESSAGES_FIELD_NUMBER: builtins.int
+    REMOVED_MESSAGES_FIELD_NUMBER: builtins.int
     partition: builtins.int
     from_offset: builtins.int
     """The floor before and after."""
@@ -1550,6 +1559,10 @@ class PartitionReset(google.protobuf.message.Message):
     """Settled messages after the new start, which are delivered again."""
     skipped_messages: builtins.int
     """Unsettled messages before the new start, which are skipped."""
+    removed_messages: builtins.int
+    """Messages that the start asks for, but that retention has removed already. It is an upper bound:
+    the groups and the times of removed messages are no longer known.
+    """
     def __init__(
         self,
         *,
@@ -1558,8 +1571,9 @@ class PartitionReset(google.protobuf.message.Message):
         to_offset: builtins.int = ...,
         repeated_messages: builtins.int = ...,
         skipped_messages: builtins.int = ...,
+        removed_messages: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["from_offset", b"from_offset", "partition", b"partition", "repeated_messages", b"repeated_messages", "skipped_messages", b"skipped_messages", "to_offset", b"to_offset"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["from_offset", b"from_offset", "partition", b"partition", "removed_messages", b"removed_messages", "repeated_messages", b"repeated_messages", "skipped_messages", b"skipped_messages", "to_offset", b"to_offset"]) -> None: ...
 
 global___PartitionReset = PartitionReset
 

@@ -179,6 +179,20 @@ export class LogReader {
     return Math.max(offset < 0 ? end : offset, this.state.lowWatermark);
   }
 
+  /**
+   * Like {@link offsetAtTime}, but also among the removed records. All records below the result are
+   * older than `time`. It is 0 if no record that old is left on disk.
+   */
+  async endOfOlder(time: number): Promise<number> {
+    const { lastTimestamp, nextOffset } = this.state;
+    if (lastTimestamp < time) return nextOffset;
+    const found = await this.#source.offsetAtTime(time);
+    const offset = found < 0 ? nextOffset : found;
+    if (offset > this.state.lowWatermark) return offset;
+    const first = await this.#source.offsetAtTime(0);
+    return first >= 0 && first < offset ? offset : 0;
+  }
+
   /** Like {@link read} for a named group, but continues behind entries that no replica has. */
   async #readIntact(offset: number, key: GroupKey): Promise<EntriesFound> {
     try {

@@ -14,7 +14,7 @@
  * - since version 2: v fenced producers, each v id, v epoch
  * - since version 3: the subscriptions (SubscriptionsState.write); since version 6 their actions
  *   have the names of ended groups, and since version 16 each one ends with its streaks of failures.
- *   Since version 17, a streak has its postponed time.
+ *   Since version 17, a streak has its postponed time. Since version 18, v removed follows the start.
  * - since version 7: the sleeping groups (SleepSummary.write)
  * - since version 8: the timers (TimerTable.image)
  * - since version 9: states, outboxes and marks (StepsState.image)
@@ -49,7 +49,7 @@ import { ReplyTable } from './replies/reply-table.ts';
 import { mustHold, ShardFault } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
-import { POSTPONED_TIME_SINCE } from './subscription-progress.ts';
+import { REMOVED_COUNT_SINCE } from './subscription-progress.ts';
 import { SubscriptionsState } from './subscription-state.ts';
 import type { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
@@ -68,7 +68,7 @@ const SECTIONS = [
 ].sort((a, b) => a.since - b.since);
 const IMAGE_VERSION = Math.max(
   NAMED_WRITERS_SINCE,
-  POSTPONED_TIME_SINCE,
+  REMOVED_COUNT_SINCE,
   ...SECTIONS.map(({ since }) => since),
 );
 /** The first image version that lists the groups that moved away. No older one is written. */

@@ -77,6 +77,8 @@ export interface NodeServices {
   readonly holdsTimers: () => boolean;
   /** True when all nodes know the postponed time of a streak. */
   readonly keepsPostponedTime: () => boolean;
+  /** True when all nodes know the count of messages that were removed before a start. */
+  readonly keepsRemovedCount: () => boolean;
   /** True if this node knows a name for the producer. */
   readonly isNamedProducer: (producerId: number) => boolean;
   /** See WriterRecord. False if this node does not know the name. */

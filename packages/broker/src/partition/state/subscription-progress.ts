@@ -17,6 +17,8 @@ export const ENDED_NAMES_SINCE = 6;
 export const STREAKS_SINCE = 16;
 /** The first image version that has the postponed time of streaks. */
 export const POSTPONED_TIME_SINCE = 17;
+/** The first image version that has `removedBeforeStart`. */
+export const REMOVED_COUNT_SINCE = 18;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
 export interface KeptAction extends Omit<ActionRecord, 'group'> {
@@ -35,6 +37,8 @@ export class SubscriptionProgress {
   tokenEpochMin = 0;
   /** Offset at which this generation began. */
   start = 0;
+  /** Messages that its start asked for, but that retention had removed. They don't count as lost. */
+  removedBeforeStart = 0;
   /** Everything below is settled, except in groups that are behind. */
   floor = 0;
   /** Number of records that are settled, were lost, or were stored before the start. */
@@ -78,6 +82,7 @@ export class SubscriptionProgress {
     copy.generation = this.generation;
     copy.tokenEpochMin = this.tokenEpochMin;
     copy.start = this.start;
+    copy.removedBeforeStart = this.removedBeforeStart;
     copy.floor = this.floor;
     copy.done = this.done;
     copy.lost = this.lost;
@@ -114,6 +119,7 @@ export function* writeSubscription(
   writer.varint(subscription.generation);
   writer.varint(subscription.tokenEpochMin);
   writer.varint(subscription.start);
+  if (version >= REMOVED_COUNT_SINCE) writer.varint(subscription.removedBeforeStart);
   writer.varint(subscription.floor);
   writer.varint(subscription.done);
   writer.varint(subscription.lost);
@@ -152,6 +158,7 @@ export function* readSubscription(
     subscription.tokenEpochMin = reader.varint();
     subscription.start = reader.varint();
   }
+  if (version >= REMOVED_COUNT_SINCE) subscription.removedBeforeStart = reader.varint();
   subscription.floor = reader.varint();
   subscription.done = reader.varint();
   subscription.lost = reader.varint();

@@ -25,6 +25,7 @@ import {
   GENERATION_START_SINCE,
   type KeptAction,
   POSTPONED_TIME_SINCE,
+  REMOVED_COUNT_SINCE,
   readSubscription,
   STREAKS_SINCE,
   SubscriptionProgress,
@@ -158,6 +159,7 @@ export class SubscriptionsState {
   /** The lowest image version that can hold the subscriptions; 0: any. */
   get versionMin(): number {
     const all = [...this.all()];
+    if (all.some(({ removedBeforeStart }) => removedBeforeStart > 0)) return REMOVED_COUNT_SINCE;
     for (const { rows } of all)
       for (const [, { postponed }] of rows.streaks.entries()) if (postponed > 0) return POSTPONED_TIME_SINCE;
     if (all.some(({ rows, streakEnds }) => rows.streaks.size > 0 || streakEnds.size > 0))
@@ -209,6 +211,7 @@ export class SubscriptionsState {
     const subscription = new SubscriptionProgress(id);
     subscription.generation = generation;
     subscription.start = position.floor;
+    subscription.removedBeforeStart = position.removed ?? 0;
     subscription.floor = position.floor;
     subscription.done = position.done;
     if (before !== undefined) {

@@ -164,6 +164,25 @@ describe('seriatim subscription', () => {
     ]);
   });
 
+  it('says that retention has removed messages that a start asks for', async () => {
+    const report = { created: true, changed: [], kept: [], removedMessages: 7 };
+    broker.answers.set('DeclareSubscription', { subscription: DESCRIBED.subscription, report });
+    broker.answers.set('ResetSubscription', {
+      generation: 1,
+      partitions: [{ ...RESET, removedMessages: 7 }],
+    });
+    const partitions = DESCRIBED.partitions.map((one, at) => ({ ...one, removedBeforeStart: 3 + at }));
+    broker.answers.set('DescribeSubscription', { ...DESCRIBED, partitions });
+    for (const [command = '', ...options] of [
+      ['create'],
+      ['reset', '--from', 'earliest', '--dry-run'],
+      ['lag'],
+    ]) {
+      const { err } = await seriatim('subscription', command, 't', 's', ...options);
+      expect(err, command).toContain('retention has removed up to 7 messages');
+    }
+  });
+
   it('lists those of a topic or all', async () => {
     const { out } = await seriatim('subscription', 'list');
     expect(out).toMatch(

@@ -17,6 +17,7 @@ import { subscriptionAdmin } from '../../call-table.ts';
 import type { ApiContext, Handlers } from '../../context.ts';
 import { readyTopic, requireTopic } from '../../look-up.ts';
 import { catchUpAll } from '../catch-up-all.ts';
+import { removedBeforeStart } from '../removed-before-start.ts';
 import {
   changesOf,
   settingsOf,
@@ -98,7 +99,8 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
       },
     };
     const { found, report } = await declare(context, declared, ensure, deadline);
-    return { subscription: subscriptionInfo(state, found), report };
+    const removedMessages = report.created ? await removedBeforeStart(context, found, deadline) : 0;
+    return { subscription: subscriptionInfo(state, found), report: { ...report, removedMessages } };
   },
 
   /** Clients of 0.2.0 call this. They expect a hint for each difference, and no refusal. */

@@ -134,6 +134,7 @@ export class SubscriptionDispatcher {
   readonly #leaving = new Set<ConsumerAttachment>();
   readonly #nextPump: Trigger;
   #confirming = false;
+  #hasToldOfStart = false;
   #timerAt = Number.POSITIVE_INFINITY;
   #cancelTimer: () => void = () => {};
 
@@ -164,10 +165,7 @@ export class SubscriptionDispatcher {
     const shared = { ...context, progress, positions, groups, readLimits: this.#readLimits };
     const wake = (): void => this.wake();
     const onLost = (from: number, to: number): void => {
-      // The groups of removed records are unknown. So each sequence in the event is an offset plus
-      // 1.
-      const gap = { group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
-      for (const consumer of this.#consumers) consumer.event({ type: 'fell-behind', ...gap });
+      for (const consumer of this.#consumers) consumer.event(removedRange(from, to));
     };
     const kept = new KeptRuns({ ...shared, onFree: wake });
     this.kept = kept;
@@ -326,6 +324,7 @@ export class SubscriptionDispatcher {
     for (const consumer of consumers) consumer.dispatcher = this;
     this.#consumers = [...consumers];
     for (const { identity } of consumers) this.recovery.settled(identity.session);
+    if (consumers[0] !== undefined) this.#tellOfStart(consumers[0]);
     this.wake();
   }
 
@@ -470,10 +469,22 @@ export class SubscriptionDispatcher {
       consumer.sink.event(taken && named !== undefined ? lostLease(named, 'LEASE_TAKEN') : event);
     });
     consumer.activate();
+    this.#tellOfStart(consumer);
     const wait = admitLater(consumer, this.#context.partition, this.clock.now());
     // When the timer fires, the consumer might belong to the dispatcher of a later generation.
     if (wait > 0) this.term.after(wait, () => consumer.dispatcher.wake());
     this.wake();
+  }
+
+  /**
+   * Tells the generation's first consumer what retention had removed before the start. A new leader
+   * tells it again only if nothing is settled yet.
+   */
+  #tellOfStart(consumer: ConsumerAttachment): void {
+    const { done, removedBeforeStart, start } = this.applied;
+    if (this.#hasToldOfStart || removedBeforeStart === 0 || done > start) return;
+    this.#hasToldOfStart = true;
+    consumer.event(removedRange(start - removedBeforeStart, start));
   }
 
   /**
@@ -545,6 +556,11 @@ export class SubscriptionDispatcher {
   #isAttached(session: string): boolean {
     return this.#consumers.some(({ identity }) => identity.session === session);
   }
+}
+
+/** The groups of removed records are unknown. So each sequence in the event is an offset plus 1. */
+function removedRange(from: number, to: number): ConsumerEvent {
+  return { type: 'fell-behind', group: '', routeEpoch: 0, firstSequence: from + 1, lastSequence: to };
 }
 
 /** Refuses a consumer whose dispatcher ended before the consumer was attached. */

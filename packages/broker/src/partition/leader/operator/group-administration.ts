@@ -1,9 +1,4 @@
-import {
-  RefusalError,
-  SUBSCRIPTION_START_EARLIEST,
-  SUBSCRIPTION_START_LATEST,
-  SUBSCRIPTION_START_OFFSET,
-} from '@seriatim/protocol';
+import { RefusalError } from '@seriatim/protocol';
 import type { AwakeCount } from '../../../contracts/awake-count.ts';
 import { byGroupName, selects } from '../../../contracts/causes.ts';
 import type { Offset, TopicId } from '../../../contracts/cluster.ts';
@@ -53,7 +48,6 @@ import {
 import { byLoad, type PartitionTraffic, SETTLED_MILLISECONDS } from '../../../contracts/traffic.ts';
 import { FirstItems } from '../../../runtime/first-items.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
-import type { LogReader } from '../../read/log-reader.ts';
 import { groupAt, groupNumbers, nameKey } from '../../state/former-groups.ts';
 import {
   type GroupKey,
@@ -106,6 +100,7 @@ import { recallLeases } from './lease-recall.ts';
 import { eachParked } from './parked-groups.ts';
 import { positionPreview } from './position-preview.ts';
 import { planParked, planRetrying } from './repair-plan.ts';
+import { findStart } from './start-position.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 import { headAhead } from './timer-ahead.ts';
 import { waitUntil } from './wait-until.ts';
@@ -118,7 +113,7 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 /** What administration needs. */
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
-    Pick<LeaderContext, 'acrossTerms' | 'catchUp' | 'config' | 'memory' | 'settings'>,
+    Pick<LeaderContext, 'acrossTerms' | 'catchUp' | 'config' | 'keepsRemovedCount' | 'memory' | 'settings'>,
     AwakeCountOptions,
     DamageDiscardOptions,
     StatePageOptions,
@@ -163,7 +158,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   async #changePosition(change: PositionChange): Promise<PinnedStart> {
-    const { state, log, clock, subscriptions } = this.#options;
+    const { state, log, clock, keepsRemovedCount, subscriptions } = this.#options;
     const { subscription, generation, operation, type } = change;
     const before = state.subscriptions.get(subscription);
     const isThere = before !== undefined && before.generation >= generation;
@@ -175,11 +170,16 @@ export class GroupAdministration implements PartitionAdministration {
       const message = `subscription ${subscription} is not known on this node yet; try again`;
       throw new RefusalError('NOT_READY', message);
     }
-    const floor = type === 'drop' ? 0 : await startOffset(change.start, log);
+    const { floor, removed } =
+      type === 'drop' ? { floor: 0, removed: 0 } : await findStart(change.start, log);
     const time = clock.wallTime();
     // What lies before the start counts as done.
     const position = { type, time, subscription, generation, operation, floor, done: floor };
-    const command = encodePosition({ ...position, clearsState: change.start.clearsState });
+    const command = encodePosition({
+      ...position,
+      clearsState: change.start.clearsState,
+      removed: keepsRemovedCount() ? removed : 0,
+    });
     await this.#options.term.commitForCaller(command);
     const after = state.subscriptions.get(subscription);
     return pinned(after?.generation ?? generation, after?.start ?? floor);
@@ -188,8 +188,8 @@ export class GroupAdministration implements PartitionAdministration {
   preview(subscription: SubscriptionId, start: StartPosition, deadline: number): Promise<PositionPreview> {
     return this.#by(deadline, async () => {
       const dispatcher = this.#dispatcher(subscription);
-      const to = await startOffset(start, this.#options.log);
-      return positionPreview(dispatcher, to);
+      const { floor, removed } = await findStart(start, this.#options.log);
+      return { ...(await positionPreview(dispatcher, floor)), removedMessages: removed };
     });
   }
 
@@ -706,24 +706,6 @@ export class GroupAdministration implements PartitionAdministration {
 
 function pinned(generation: number, floor: number): PinnedStart {
   return { generation, floor: floor as Offset };
-}
-
-/**
- * Where a subscription begins: a start position as an offset of this partition. Rejects as
- * LogReader.read.
- */
-async function startOffset(start: StartPosition, log: LogReader): Promise<number> {
-  const { lowWatermark, nextOffset } = log.state;
-  switch (start.kind) {
-    case SUBSCRIPTION_START_EARLIEST:
-      return lowWatermark;
-    case SUBSCRIPTION_START_LATEST:
-      return nextOffset;
-    case SUBSCRIPTION_START_OFFSET:
-      return Math.min(Math.max(start.offset, lowWatermark), nextOffset);
-    default:
-      return log.offsetAtTime(start.time);
-  }
 }
 
 /** False if the group was resolved, or its subscription was reset or deleted. */

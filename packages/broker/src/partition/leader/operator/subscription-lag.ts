@@ -29,6 +29,7 @@ export async function subscriptionLag(
   for (const { waiting } of dispatcher.groups.leases.values()) if (!waiting) groupsHeld++;
   return {
     ...dispatcher.totals,
+    removedBeforeStart: dispatcher.applied.removedBeforeStart,
     unsent: dispatcher.unsent,
     floor: dispatcher.window.floor,
     highWatermark: state.nextOffset,

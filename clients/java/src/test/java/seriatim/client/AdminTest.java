@@ -29,6 +29,7 @@ import seriatim.client.admin.WaitKind;
 import seriatim.client.serde.JsonSerde;
 import seriatim.proto.v1.AlterSubscriptionResponse;
 import seriatim.proto.v1.BrokerGrpc;
+import seriatim.proto.v1.DeclareSubscriptionResponse;
 import seriatim.proto.v1.DeclareTopicResponse;
 import seriatim.proto.v1.ExplainGroupResponse;
 import seriatim.proto.v1.ListParkedGroupsResponse;
@@ -68,6 +69,18 @@ class AdminTest extends WithFakeNode {
     assertTrue(request.getEnsure());
     assertEquals(List.of("steps"), request.getNamedList());
     assertEquals("s", request.getSubscription().getName());
+  }
+
+  @Test
+  void warnsThatRetentionHasRemovedMessagesOfANewSubscription() throws Exception {
+    try (var warnings = new LoggedWarnings()) {
+      var created = async(() -> client.admin().createSubscription("t", "s"));
+      var response = DeclareSubscriptionResponse.newBuilder();
+      response.getReportBuilder().setRemovedMessages(7);
+      node.next(SubscriptionsGrpc.getDeclareSubscriptionMethod()).reply(response.build());
+      assertEquals(7, created.get().report().removedMessages());
+      assertEquals(1, warnings.with("subscription s of topic t misses up to 7 messages").size());
+    }
   }
 
   @Test

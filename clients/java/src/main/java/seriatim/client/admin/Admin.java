@@ -120,8 +120,14 @@ public final class Admin extends AdminCalls {
             .addAllNamed(settings.changed)
             .setEnsure(ensure)
             .build();
-    return new DeclareSubscriptionResult(
-        transport.call(SubscriptionsGrpc.getDeclareSubscriptionMethod(), request, true));
+    var response = transport.call(SubscriptionsGrpc.getDeclareSubscriptionMethod(), request, true);
+    long removed = response.getReport().getRemovedMessages();
+    if (removed > 0) {
+      warnings.warnOnce(
+          "subscription %s of topic %s misses up to %s messages that retention has removed"
+              .formatted(subscription, topic, removed));
+    }
+    return new DeclareSubscriptionResult(response);
   }
 
   private static CreateSubscriptionRequest toWire(

@@ -26,6 +26,14 @@ public final class DeclarationReport {
     return WireValues.list(wire.getKeptList(), SettingDifference::new);
   }
 
+  /**
+   * Only for a subscription that was created: up to this many messages that its start asks for are
+   * missing, because retention had removed them.
+   */
+  public long removedMessages() {
+    return wire.getRemovedMessages();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof DeclarationReport that && wire.equals(that.wire);

@@ -89,6 +89,14 @@ public final class PartitionLag {
     return wire.getGroupsRetrying();
   }
 
+  /**
+   * The {@code removedMessages} of the subscription's creation or last reset. They are not part of
+   * {@code lost}.
+   */
+  public long removedBeforeStart() {
+    return wire.getRemovedBeforeStart();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof PartitionLag that && wire.equals(that.wire);

@@ -34,6 +34,14 @@ public final class PartitionReset {
     return wire.getSkippedMessages();
   }
 
+  /**
+   * Messages that the start asks for, but that retention has removed already. It is an upper bound:
+   * the groups and the times of removed messages are no longer known.
+   */
+  public long removedMessages() {
+    return wire.getRemovedMessages();
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof PartitionReset that && wire.equals(that.wire);
