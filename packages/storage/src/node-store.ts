@@ -98,6 +98,7 @@ export class NodeStore implements LogStore {
   #hasStarted = false;
   /** What the shards had yet to write at the last check of the free space. */
   #reservedBytes = 0;
+  #segmentBytes = 0;
   /** The memory that unread entries have got since the start. */
   #loadedBytes = 0;
 
@@ -126,6 +127,9 @@ export class NodeStore implements LogStore {
   async start(): Promise<void> {
     await this.#space.start(() => {
       this.#reservedBytes = this.#bytesToWrite();
+      this.#segmentBytes = 0;
+      for (const { segments } of this.#shards.values())
+        for (const { index } of segments.segments) this.#segmentBytes += index.bytes;
       // A start may find old files that no shard needs, and only a release removes those.
       if (this.#hasStarted) void this.#releaseJournal();
       else this.#reviewJournal();
@@ -138,6 +142,11 @@ export class NodeStore implements LogStore {
   /** Whether the disk has enough space. The store itself writes on until the disk refuses. */
   status(): FreeSpaceStatus {
     return this.#space.status;
+  }
+
+  /** The free space, and the size of all segments, at the last check. */
+  space(): { readonly freeBytes: number; readonly segmentBytes: number } {
+    return { freeBytes: this.#space.freeBytes, segmentBytes: this.#segmentBytes };
   }
 
   /** True if another file on this disk may grow by `bytes`. The last space is for the store. */

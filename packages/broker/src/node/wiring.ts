@@ -182,6 +182,7 @@ export async function openNode(options: NodeOptions, stops: StopList, machine: M
     locate: (shard, replica) => state.partitionNode(shard, replica),
     runBytesMin: config.freeSpace.runBytesMin,
     diskLevel: ownDiskLevel,
+    peers: () => state.nodes().flatMap(({ id }) => (id !== node && paths.peerState(id) === 'up' ? id : [])),
     askSpace: (peer, deadline) => meta.context.ask(peer, { type: 'room' }, deadline),
     isRemoved: (shard, index, deadline) => isRemovedAtLeader(base, shard, index, deadline),
   });

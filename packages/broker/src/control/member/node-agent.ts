@@ -56,7 +56,7 @@ export interface AgentAnswer {
   readonly shards: readonly ShardId[];
   readonly replicas?: readonly ReplicaReport[];
   readonly gathered?: GatherReport;
-  /** From a node whose disk is nearly full: the writes that it still takes. See DISK_LEVELS. */
+  /** The writes that the node's disk takes, out of DISK_LEVELS. 0.2.0 says it only without room. */
   readonly diskLevel?: number;
 }
 
@@ -161,10 +161,11 @@ export class NodeAgent {
         const shards = question.shards.filter((shard) => this.#options.holds(shard));
         return { done: shards.length === 0, reason: `${shards.length} shards held`, shards };
       }
-      case 'room':
-        return this.#options.diskHasRoom()
-          ? done('the disk has room')
-          : { ...pending('the disk is nearly full'), diskLevel: this.#options.diskLevel() };
+      case 'room': {
+        const { diskHasRoom, diskLevel } = this.#options;
+        const answer = diskHasRoom() ? done('the disk has room') : pending('the disk is nearly full');
+        return { ...answer, diskLevel: diskLevel() };
+      }
       case 'steady':
         // A leader serves only after its replay, so the partition would stop until then.
         if (this.#options.isReplaying()) return pending('the node replays its logs');

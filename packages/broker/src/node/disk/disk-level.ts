@@ -14,8 +14,12 @@ export const DISK_LEVELS = {
   /** Emits, dead letters and fired timers. */
   backlog: 3,
   producers: 4,
+  /** Also the producers of partitions that hold messages beyond their retention. */
+  all: 5,
 } as const;
 
+/** The other partitions of a large node need more space to grow and shrink than a fixed amount. */
+const STORED_PART = 1 / 10;
 /** A backlog leaves this part of the space between the two settings to steps and copies. */
 const STEPS_PART = 1 / 4;
 /** Copies leave this part of `runBytesMin` to commands and images. */
@@ -23,12 +27,15 @@ const COMMANDS_PART = 1 / 2;
 
 /** The highest of {@link DISK_LEVELS} that this node's disk had at its last check. */
 export function diskLevel(
-  store: Pick<NodeStore, 'statistics' | 'status'>,
+  store: Pick<NodeStore, 'space' | 'status'>,
   { produceBytesMin, runBytesMin }: NodeConfig['freeSpace'],
 ): number {
   const status = store.status();
-  if (status === 'ok') return DISK_LEVELS.producers;
-  const { freeBytes } = store.statistics();
+  const { freeBytes, segmentBytes } = store.space();
+  if (status === 'ok') {
+    const marginBytes = Math.max(produceBytesMin, segmentBytes * STORED_PART);
+    return freeBytes >= produceBytesMin + marginBytes ? DISK_LEVELS.all : DISK_LEVELS.producers;
+  }
   if (status === 'stop')
     return freeBytes >= runBytesMin * COMMANDS_PART ? DISK_LEVELS.copies : DISK_LEVELS.commands;
   const backlogBytesMin = runBytesMin + (produceBytesMin - runBytesMin) * STEPS_PART;

@@ -39,8 +39,10 @@ export interface FullDiskOptions {
   readonly runBytesMin: number;
   /** The level of this node's disk, out of DISK_LEVELS. */
   readonly diskLevel: () => number;
-  /** Asks another node whether its disk has space for producers, and otherwise for its level. */
-  readonly askSpace: (node: NodeId, deadline: number) => Promise<Pick<AgentAnswer, 'diskLevel' | 'done'>>;
+  /** The other nodes that are up. */
+  readonly peers: () => readonly NodeId[];
+  /** Asks another node for the level of its disk. */
+  readonly askSpace: (node: NodeId, deadline: number) => Promise<Pick<AgentAnswer, 'diskLevel'>>;
   /** Asks a partition's leader whether retention has removed the entry at `index`. */
   readonly isRemoved: (shard: ShardId, index: number, deadline: number) => Promise<boolean>;
 }
@@ -48,8 +50,8 @@ export interface FullDiskOptions {
 /** Looks at the free space every second. */
 export class FullDiskWatch {
   readonly #options: FullDiskOptions;
-  /** The levels of the other nodes that have said that they lack space for producers. */
-  readonly #fullNodes = new Map<NodeId, number>();
+  /** The levels of the other nodes that are up, and have said that they lack space for some writes. */
+  readonly #lowNodes = new Map<NodeId, number>();
   /** The level of the majority, for the partitions led here whose commits need a full disk. */
   #short = new Map<ShardId, number>();
   /** Bytes that {@link claimCopy} can still give. Later looks repay a negative value first. */
@@ -71,6 +73,7 @@ export class FullDiskWatch {
     const status = store.status();
     if (status !== this.#status) log[status === 'ok' ? 'info' : 'warn'](NEWS[status]);
     this.#status = status;
+    this.#askNodes();
     if (!this.#isWalking) void timeSlices(clock, 'upkeep').run(this.#walk());
     if (status === 'stop') void this.#removeAhead();
     this.#cancel = clock.after(LOOK_MILLISECONDS, () => this.start());
@@ -109,6 +112,17 @@ export class FullDiskWatch {
     return true;
   }
 
+  /** True if space is low here, or on another node that is up and has a replica of the partition. */
+  isSpaceLow(shard: ShardId): boolean {
+    const { diskLevel, host, locate } = this.#options;
+    if (diskLevel() < DISK_LEVELS.all) return true;
+    if (this.#lowNodes.size === 0) return false;
+    return (host.get(shard)?.status().progress ?? []).some(({ replica }) => {
+      const node = locate(shard, replica);
+      return node !== undefined && this.#lowNodes.has(node);
+    });
+  }
+
   #levelOf(shard: ShardId): number {
     return Math.min(this.#options.diskLevel(), this.#short.get(shard) ?? DISK_LEVELS.producers);
   }
@@ -124,7 +138,7 @@ export class FullDiskWatch {
     const hasRoom = (voter: ReplicaId): boolean => {
       if (voter === status.replica) return store.status() === 'ok';
       const node = locate(shard, voter);
-      return node === undefined || !this.#fullNodes.has(node);
+      return node === undefined || (this.#lowNodes.get(node) ?? DISK_LEVELS.all) >= DISK_LEVELS.producers;
     };
     return quorumValue(status.configuration, (voter) => Number(hasRoom(voter))) > 0;
   }
@@ -132,7 +146,6 @@ export class FullDiskWatch {
   /** Takes one step for each shard. */
   *#walk(): Generator<void, void> {
     this.#isWalking = true;
-    const declining = new Set<NodeId>();
     const short = new Map<ShardId, number>();
     for (const shard of this.#options.host.shards()) {
       const isFull = this.#status !== 'ok';
@@ -140,37 +153,37 @@ export class FullDiskWatch {
       const lacksRoom = isFull && !(shard.id === META_SHARD && shard.status().role === 'learner');
       shard.decline?.(lacksRoom || this.#declinesAlways);
       if (isFull && isLed(shard)) handOver(shard);
-      const level = this.#majorityLevel(shard, declining);
+      const level = this.#majorityLevel(shard);
       if (level < DISK_LEVELS.producers) short.set(shard.id, level);
       yield;
     }
     this.#short = short;
     this.#isWalking = false;
-    this.#askNodes(declining);
   }
 
-  /** A follower declines for other reasons too, so only its node can say that its disk is full. */
-  #askNodes(declining: ReadonlySet<NodeId>): void {
+  /** A node that is up keeps its last level until it answers. */
+  #askNodes(): void {
     const { askSpace, clock } = this.#options;
-    for (const node of this.#fullNodes.keys()) if (!declining.has(node)) this.#fullNodes.delete(node);
-    for (const node of declining) {
+    const peers = this.#options.peers();
+    for (const node of this.#lowNodes.keys()) if (!peers.includes(node)) this.#lowNodes.delete(node);
+    for (const node of peers) {
       askSpace(node, clock.now() + ANSWER_MILLISECONDS).then(
-        ({ diskLevel = DISK_LEVELS.steps, done }) =>
-          done ? this.#fullNodes.delete(node) : this.#fullNodes.set(node, diskLevel),
+        ({ diskLevel = DISK_LEVELS.all }) =>
+          diskLevel < DISK_LEVELS.all ? this.#lowNodes.set(node, diskLevel) : this.#lowNodes.delete(node),
         () => {},
       );
     }
   }
 
-  /** The level of the fullest disk that a commit needs. Collects the nodes that decline. */
-  #majorityLevel(shard: Shard, declining: Set<NodeId>): number {
+  /** The level of the fullest disk that a commit needs. */
+  #majorityLevel(shard: Shard): number {
+    if (this.#lowNodes.size === 0) return DISK_LEVELS.producers;
     const { configuration, progress } = shard.status();
     const levels = new Map<ReplicaId, number>();
     for (const { active, declines, learner, replica } of progress) {
       const node = active && declines && !learner ? this.#options.locate(shard.id, replica) : undefined;
       if (node === undefined) continue;
-      declining.add(node);
-      const level = this.#fullNodes.get(node);
+      const level = this.#lowNodes.get(node);
       if (level !== undefined) levels.set(replica, level);
     }
     if (levels.size === 0) return DISK_LEVELS.producers;

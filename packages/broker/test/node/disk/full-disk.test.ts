@@ -21,7 +21,7 @@ test('a node without room for messages hands its shards over and takes none, unt
   const log = { warn: () => told.push('full'), info: () => told.push('room') } as never;
   let room = true;
   const store = { status: () => (room ? 'ok' : 'refuse') };
-  const watch = new FullDiskWatch({ host, clock, store, log } as unknown as FullDiskOptions);
+  const watch = new FullDiskWatch({ host, clock, store, log, peers: () => [] } as unknown as FullDiskOptions);
   watch.start();
   expect(told.splice(0)).toEqual(['accept']);
   room = false;
@@ -47,7 +47,8 @@ test.each([true, false])(
       store: { status: () => 'ok' },
       locate: () => 2,
       diskLevel: () => DISK_LEVELS.producers,
-      askSpace: async () => ({ done: !isFull }),
+      peers: () => [2],
+      askSpace: async () => ({ diskLevel: isFull ? DISK_LEVELS.steps : DISK_LEVELS.producers }),
     } as unknown as FullDiskOptions);
     watch.start();
     await Promise.resolve();
@@ -57,19 +58,28 @@ test.each([true, false])(
 );
 
 test.each([
-  ['ok', 512, 'producers'],
+  ['ok', 1_024, 'all'],
+  ['ok', 1_023, 'producers'],
   ['refuse', 224, 'backlog'],
   ['refuse', 223, 'steps'],
   ['stop', 64, 'copies'],
   ['stop', 63, 'commands'],
 ] as const)('a disk with the status %s and %d free bytes has space for %s', (status, freeBytes, name) => {
-  const store = { status: () => status, statistics: () => ({ freeBytes }) } as never;
+  const store = { status: () => status, space: () => ({ freeBytes, segmentBytes: 0 }) } as never;
+  expect(diskLevel(store, { produceBytesMin: 512, runBytesMin: 128 })).toBe(DISK_LEVELS[name]);
+});
+
+test.each([
+  [10_512, 'all'],
+  [10_511, 'producers'],
+] as const)('a large node keeps a tenth of what it stores: %d free bytes are for %s', (freeBytes, name) => {
+  const store = { status: () => 'ok', space: () => ({ freeBytes, segmentBytes: 100_000 }) } as never;
   expect(diskLevel(store, { produceBytesMin: 512, runBytesMin: 128 })).toBe(DISK_LEVELS[name]);
 });
 
 const SHARD = 5 as ShardId;
 
-/** A leader with space, and two followers. `older` is a full one that names no level. */
+/** A leader with space, and two followers. */
 async function withFollowers(...names: string[]) {
   const clock = new ManualClock();
   const progress = names.map((name, at) => ({ replica: at + 2, active: name !== 'down', declines: true }));
@@ -84,7 +94,8 @@ async function withFollowers(...names: string[]) {
     locate: (_shard: ShardId, replica: number) => replica,
     runBytesMin: 12_800,
     diskLevel: () => DISK_LEVELS.producers,
-    askSpace: async (node: number) => ({ done: false, diskLevel: DISK_LEVELS[names[node - 2]] }),
+    peers: () => [2, 3],
+    askSpace: async (node: number) => ({ diskLevel: DISK_LEVELS[names[node - 2]] }),
   } as unknown as FullDiskOptions);
   watch.start();
   await Promise.resolve();
@@ -95,7 +106,7 @@ async function withFollowers(...names: string[]) {
 test.each([
   ['backlog', 'commands', [true, true, true]],
   ['backlog', 'down', [true, true, true]],
-  ['older', 'older', [false, true, true]],
+  ['steps', 'steps', [false, true, true]],
   ['copies', 'down', [false, false, true]],
   ['commands', 'commands', [false, false, false]],
 ])('a leader writes only what a majority has space for: %s and %s', async (first, second, expected) => {
@@ -112,4 +123,38 @@ test('copies below the lower limit get a few bytes a second, which they can not 
     clock.advance(1_000);
   }
   expect(claims).toEqual([true, false, false, true]);
+});
+
+test('space is low while it is low on any running node with a replica', async () => {
+  const clock = new ManualClock();
+  const progress = [{ replica: 2 }, { replica: 3, learner: true }];
+  const shard = { id: SHARD, status: () => ({ progress }) };
+  type Disk = keyof typeof DISK_LEVELS | 'down' | 'slow' | 'no level';
+  let disks: Disk[] = [];
+  const watch = new FullDiskWatch({
+    clock,
+    host: { shards: () => [shard], get: () => shard },
+    store: { status: () => 'ok' },
+    locate: (_shard: ShardId, replica: number) => replica,
+    diskLevel: () => DISK_LEVELS[disks[0]] ?? DISK_LEVELS.all,
+    peers: () => [2, 3, 4].filter((node) => disks[node - 1] !== 'down'),
+    askSpace: async (node: number) => {
+      if (disks[node - 1] === 'slow') throw new Error('no answer');
+      return { diskLevel: DISK_LEVELS[disks[node - 1]] };
+    },
+  } as unknown as FullDiskOptions);
+  const isLowWith = async (...next: Disk[]): Promise<boolean> => {
+    disks = next;
+    clock.advance(1_000);
+    await Promise.resolve();
+    return watch.isSpaceLow(SHARD);
+  };
+  watch.start();
+  expect(await isLowWith('all', 'all', 'no level', 'commands')).toBe(false);
+  expect(await isLowWith('producers', 'all', 'all', 'all')).toBe(true);
+  expect(await isLowWith('all', 'all', 'producers', 'all')).toBe(true);
+  expect(await isLowWith('all', 'producers', 'all', 'all')).toBe(true);
+  expect(watch.hasRoom(SHARD)).toBe(true);
+  expect(await isLowWith('all', 'slow', 'all', 'all')).toBe(true);
+  expect(await isLowWith('all', 'down', 'all', 'all')).toBe(false);
 });
