@@ -64,6 +64,13 @@ groups:
             or label_replace(seriatim:retention_size_ratio:last_known, "earlier", "1", "", "")
             and on (job, topic) seriatim:silent_partitions:count > 0
           )
+      - record: seriatim:backlog_full:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_backlog_full)
+            or label_replace(seriatim:backlog_full:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
       - record: seriatim:groups:last_known
         expr: |
           max by (job, topic, subscription, state) (
@@ -291,8 +298,8 @@ groups:
 
       # A busy subscription always has some retrying groups. So the age counts, not the number.
       - alert: SeriatimGroupsRetrying
-        expr: seriatim:oldest_message_seconds:last_known{state="retrying"} > 300
-        for: 5m
+        expr: seriatim:oldest_message_seconds:last_known{state="retrying"} > 120
+        for: 3m
         labels: { severity: warning }
         annotations:
           summary: >-
@@ -345,27 +352,49 @@ groups:
             {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
-      # Retention by age waits for parked, retrying and paused groups, until a disk is full.
+      # With a short retention, even messages in work outlast it. So the oldest one must be old too.
       - alert: SeriatimRetentionWaits
-        expr: seriatim:retention_overdue:last_known > 0
-        for: 10m
+        expr: |
+          seriatim:retention_overdue:last_known > 0
+          and max without (state) (seriatim:oldest_message_seconds:last_known) > 300
+        for: 5m
         labels: { severity: warning }
         annotations:
           summary: >-
             Subscription {{ $labels.subscription }} keeps messages of topic {{ $labels.topic }} beyond the
             retention: {{ $value | humanize }}.
-          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+          description: >-
+            Start its worker, or resolve or resume its groups; `seriatim doctor` says which.
+            If nobody needs it: seriatim subscription delete {{ $labels.topic }} {{ $labels.subscription }}
+          runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
 
-      # The size limit waits for nobody. At 1 it removes the messages of parked and paused groups.
+      # At 1, the partition refuses producers.
       - alert: SeriatimWaitingNearSizeLimit
         expr: seriatim:retention_size_ratio:last_known >= 0.5
-        for: 1m
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} holds back {{ $value | humanizePercentage }}
+            of the size limit of topic {{ $labels.topic }}.
+          description: >-
+            Start its worker, or resolve or resume its groups; `seriatim doctor` says which.
+            If nobody needs it: seriatim subscription delete {{ $labels.topic }} {{ $labels.subscription }}
+          runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
+
+      # Slow consumers end the refusals again and again, so the rule looks at the last minutes.
+      - alert: SeriatimBacklogFull
+        expr: max_over_time(seriatim:backlog_full:last_known[2m]) > 0
+        for: 2m
         labels: { severity: critical }
         annotations:
           summary: >-
-            Waiting messages of subscription {{ $labels.subscription }} are at
-            {{ $value | humanizePercentage }} of the size limit of topic {{ $labels.topic }}.
-          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+            Topic {{ $labels.topic }} refuses producers, because subscription {{ $labels.subscription }}
+            holds back retention.
+          description: >-
+            Start its worker, or resolve or resume its groups; `seriatim doctor` says which.
+            If nobody needs it: seriatim subscription delete {{ $labels.topic }} {{ $labels.subscription }}
+          runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
 
       # Good disks need 1 to 20 ms. The average ignores single slow syncs.
       - alert: SeriatimSlowSync

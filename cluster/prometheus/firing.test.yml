@@ -319,13 +319,13 @@ tests:
             exp_annotations:
               summary: "Subscription s of topic t has handlers that hang. Stuck groups: 2."
               runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
-      - { alertname: SeriatimGroupsRetrying, eval_time: 9m, exp_alerts: [] }
+      - { alertname: SeriatimGroupsRetrying, eval_time: 4m, exp_alerts: [] }
       - alertname: SeriatimGroupsRetrying
-        eval_time: 12m
+        eval_time: 6m
         exp_alerts:
           - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s, state: retrying }
             exp_annotations:
-              summary: "Subscription s of topic t has groups that keep failing. A message has waited 12m 0s."
+              summary: "Subscription s of topic t has groups that keep failing. A message has waited 6m 0s."
               runbook_url: docs/operating/runbooks/topics.md#27-groups-are-retrying
       - alertname: SeriatimMessagesWait
         eval_time: 12m
@@ -384,13 +384,17 @@ tests:
               summary: "Parked groups in subscription billing of topic orders: 3."
               runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
 
-  - name: a parked group that outlasts the retention, and comes near the size limit
+  - name: a parked group that outlasts the retention, and fills the size limit
     interval: 1m
     input_series:
       - series: 'seriatim_retention_overdue{job="seriatim", instance="1", topic="orders", subscription="billing"}'
-        values: "0 0 40x20"
+        values: "0 0 40x30"
+      - series: 'seriatim_subscription_oldest_message_seconds{job="seriatim", instance="1", topic="orders", subscription="billing", state="parked"}'
+        values: "0+60x30"
       - series: 'seriatim_retention_size_ratio{job="seriatim", instance="1", topic="orders", subscription="billing"}'
-        values: "0.25x9 0.75x10"
+        values: "0.25x9 0.75x9 1x10"
+      - series: 'seriatim_backlog_full{job="seriatim", instance="1", topic="orders", subscription="billing"}'
+        values: "0x19 1 0 1 0 1 0x5"
     alert_rule_test:
       - alertname: SeriatimRetentionWaits
         eval_time: 15m
@@ -398,16 +402,30 @@ tests:
           - exp_labels: { severity: warning, job: seriatim, topic: orders, subscription: billing }
             exp_annotations:
               summary: "Subscription billing keeps messages of topic orders beyond the retention: 40."
-              runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+              description: &remedy "Start its worker, or resolve or resume its groups; `seriatim doctor` says which. If nobody needs it: seriatim subscription delete orders billing"
+              runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
       - alertname: SeriatimWaitingNearSizeLimit
         eval_time: 8m
       - alertname: SeriatimWaitingNearSizeLimit
         eval_time: 15m
         exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: orders, subscription: billing }
+            exp_annotations:
+              summary: Subscription billing holds back 75% of the size limit of topic orders.
+              description: *remedy
+              runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
+      - alertname: SeriatimBacklogFull
+        eval_time: 19m
+      - alertname: SeriatimBacklogFull
+        eval_time: 23m
+        exp_alerts:
           - exp_labels: { severity: critical, job: seriatim, topic: orders, subscription: billing }
             exp_annotations:
-              summary: Waiting messages of subscription billing are at 75% of the size limit of topic orders.
-              runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+              summary: Topic orders refuses producers, because subscription billing holds back retention.
+              description: *remedy
+              runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
+      - alertname: SeriatimBacklogFull
+        eval_time: 29m
 
   - name: a disk that needs 250 ms for a sync
     interval: 1m

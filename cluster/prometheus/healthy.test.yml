@@ -116,3 +116,17 @@ tests:
       - expr: max_over_time(ALERTS{subscription="s", alertstate="firing"}[60m])
         eval_time: 60m
         exp_samples: []
+
+  - name: handlers that take longer than a short retention, and a burst that fills the size limit
+    interval: 1m
+    input_series:
+      - series: 'seriatim_retention_overdue{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "20x30 0 20x29"
+      - series: 'seriatim_subscription_oldest_message_seconds{job="seriatim", instance="1", topic="t", subscription="s", state="running"}'
+        values: "8x60"
+      - series: 'seriatim_retention_size_ratio{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "0.1x20 0.6 0.7 0.1x38"
+    promql_expr_test:
+      - expr: max_over_time(ALERTS{subscription="s", alertstate="firing"}[60m])
+        eval_time: 60m
+        exp_samples: []

@@ -45,6 +45,8 @@ tests:
         values: "80x4 stale _x24 80x4 0x5"
       - series: 'seriatim_retention_size_ratio{job="seriatim", instance="2", topic="t", subscription="s"}'
         values: "0.75x4 stale _x24 0.75x4 0x5"
+      - series: 'seriatim_backlog_full{job="seriatim", instance="2", topic="t", subscription="s"}'
+        values: "1x4 stale _x24 1x3 0x6"
       # Groups of another subscription are parked while one partition is silent.
       - series: 'seriatim_parked_groups{job="seriatim", instance="1", topic="t", subscription="other"}'
         values: "0x5 3x3 stale _x19 0x10"
@@ -63,6 +65,7 @@ tests:
         eval_time: 8m
         exp_samples: &firing
           - { labels: '{alertname="SeriatimGroupsParked"}', value: 2 }
+          - { labels: '{alertname="SeriatimBacklogFull"}', value: 1 }
           - { labels: '{alertname="SeriatimWaitingNearSizeLimit"}', value: 1 }
       - expr: count by (alertname) (ALERTS{subscription!="", alertstate="firing"})
         eval_time: 29m

@@ -53,6 +53,13 @@ groups:
             or label_replace(seriatim:retention_size_ratio:last_known, "earlier", "1", "", "")
             and on (job, topic) seriatim:silent_partitions:count > 0
           )
+      - record: seriatim:backlog_full:last_known
+        expr: |
+          max by (job, topic, subscription) (
+            sum by (job, topic, subscription) (seriatim_backlog_full)
+            or label_replace(seriatim:backlog_full:last_known, "earlier", "1", "", "")
+            and on (job, topic) seriatim:silent_partitions:count > 0
+          )
       - record: seriatim:groups:last_known
         expr: |
           max by (job, topic, subscription, state) (
@@ -239,8 +246,8 @@ groups:
             has handlers that hang. Stuck groups: {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
       - alert: SeriatimGroupsRetrying
-        expr: seriatim:oldest_message_seconds:last_known{state="retrying"} > 300
-        for: 5m
+        expr: seriatim:oldest_message_seconds:last_known{state="retrying"} > 120
+        for: 3m
         labels: { severity: warning }
         annotations:
           summary: >-
@@ -285,23 +292,43 @@ groups:
             {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
       - alert: SeriatimRetentionWaits
-        expr: seriatim:retention_overdue:last_known > 0
-        for: 10m
+        expr: |
+          seriatim:retention_overdue:last_known > 0
+          and max without (state) (seriatim:oldest_message_seconds:last_known) > 300
+        for: 5m
         labels: { severity: warning }
         annotations:
           summary: >-
             Subscription {{ $labels.subscription }} keeps messages of topic {{ $labels.topic }} beyond the
             retention: {{ $value | humanize }}.
-          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+          description: >-
+            Start its worker, or resolve or resume its groups; `seriatim doctor` says which.
+            If nobody needs it: seriatim subscription delete {{ $labels.topic }} {{ $labels.subscription }}
+          runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
       - alert: SeriatimWaitingNearSizeLimit
         expr: seriatim:retention_size_ratio:last_known >= 0.5
-        for: 1m
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Subscription {{ $labels.subscription }} holds back {{ $value | humanizePercentage }}
+            of the size limit of topic {{ $labels.topic }}.
+          description: >-
+            Start its worker, or resolve or resume its groups; `seriatim doctor` says which.
+            If nobody needs it: seriatim subscription delete {{ $labels.topic }} {{ $labels.subscription }}
+          runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
+      - alert: SeriatimBacklogFull
+        expr: max_over_time(seriatim:backlog_full:last_known[2m]) > 0
+        for: 2m
         labels: { severity: critical }
         annotations:
           summary: >-
-            Waiting messages of subscription {{ $labels.subscription }} are at
-            {{ $value | humanizePercentage }} of the size limit of topic {{ $labels.topic }}.
-          runbook_url: docs/operating/runbooks/topics.md#7-a-group-is-parked
+            Topic {{ $labels.topic }} refuses producers, because subscription {{ $labels.subscription }}
+            holds back retention.
+          description: >-
+            Start its worker, or resolve or resume its groups; `seriatim doctor` says which.
+            If nobody needs it: seriatim subscription delete {{ $labels.topic }} {{ $labels.subscription }}
+          runbook_url: docs/operating/runbooks/topics.md#34-a-subscription-holds-back-retention
       - alert: SeriatimSlowSync
         expr: |
           rate(seriatim_fsync_duration_seconds_sum[5m])

@@ -19,6 +19,7 @@ import {
 /** More problems of one kind are folded, so that they don't push other kinds off the screen. */
 const ALIKE_MAX = 3;
 const PARKED_RUNBOOK = 7;
+const RETENTION_RUNBOOK = 34;
 
 const HEADLINES: Readonly<Record<Verdict, readonly [tone: string, text: string]>> = {
   unknown: ['', 'The state of the cluster is unknown'],
@@ -101,7 +102,7 @@ function PlaceLink({ overview, finding }: { overview: Overview; finding: Finding
   );
   return (
     <>
-      {hasCauses && [PARKED_RUNBOOK, RETRYING_RUNBOOK].includes(runbook) && (
+      {hasCauses && [PARKED_RUNBOOK, RETRYING_RUNBOOK, RETENTION_RUNBOOK].includes(runbook) && (
         <a href={href('parked')}>See why, and repair</a>
       )}
       <a href={href('subscriptions', topic, subscription)}>Open the subscription</a>

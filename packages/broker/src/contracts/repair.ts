@@ -1,6 +1,6 @@
 /** What a repair needs of partitions. */
 import type { Cause, SubscriptionSummary } from '@seriatim/protocol';
-import type { OldestMessages } from './backlog-survey.ts';
+import type { BacklogState, OldestMessages } from './backlog-survey.ts';
 import type { StuckSend } from './steps.ts';
 
 /** Stands for every cause. */
@@ -39,6 +39,8 @@ export interface KeptMessages {
   readonly sizeRatio: number;
   /** That message's group. Absent if it is not known, as in the figures of a node of 0.2.0. */
   readonly group?: string | undefined;
+  /** That group's state. A node's report adds it from the partition's survey. */
+  readonly state?: BacklogState | undefined;
   /** True while the partition refuses producers with BACKLOG_FULL because of that message. */
   readonly refuses?: boolean | undefined;
 }

@@ -44,6 +44,7 @@ export const LAG = {
   consumerNames: ['c1', 'c2'],
   oldestUnsettledMs: 900,
   lost: 6,
+  removedBeforeStart: 0,
   unsent: 0,
   groupsBlocked: 0,
   groupsRetrying: 0,
@@ -61,6 +62,7 @@ export const UNASKED = {
   consumerNames: [],
   oldestUnsettledMs: 0,
   lost: 0,
+  removedBeforeStart: 0,
   unsent: 0,
   groupsBlocked: 0,
   groupsRetrying: 0,
@@ -101,7 +103,14 @@ export const PARKED = {
   reason: 'bad',
   sinceMs: 1_700_000_000_000,
 };
-export const RESET = { partition: 0, fromOffset: 8, toOffset: 3, repeatedMessages: 5, skippedMessages: 0 };
+export const RESET = {
+  partition: 0,
+  fromOffset: 8,
+  toOffset: 3,
+  repeatedMessages: 5,
+  skippedMessages: 0,
+  removedMessages: 0,
+};
 export const DONE_BY = {
   timeMs: 1_700_000_000_000,
   action: 'pause',

@@ -82,7 +82,7 @@ test('load, a rolling restart and old losses fire nothing, but a dead node and n
   await work(15);
   await expect.poll(() => seriatim(nodes.endpoints, 'doctor')).toMatchObject({ code: 0 });
   expect((await firstScreen(nodes, 'healthy')).join()).not.toContain('Subscription');
-  await create(nodes, { topic: 'lost', topicSettings: { retention: '2s' } });
+  await create(nodes, { topic: 'lost', topicSettings: { retention: '2s' }, settings: { expireAfter: '2s' } });
   await lose(3);
   await work(5);
   for (const node of nodes.nodes) {

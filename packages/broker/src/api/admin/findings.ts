@@ -2,11 +2,10 @@
  * Says in words what is wrong. The numbers are those of the runbooks in docs/operating/runbooks.md.
  */
 
-import type { Finding, NodeSummary, SubscriptionSummary, TopicSummary } from '@seriatim/protocol';
+import type { Finding, NodeSummary, TopicSummary } from '@seriatim/protocol';
 import { about, count, size } from '@seriatim/protocol/words';
 import type { TopicView } from '../../contracts/cluster.ts';
 import { aheadOrBehind, type ClockHealth, SKEW_MILLISECONDS_MAX } from '../../contracts/node-time.ts';
-import type { KeptMessages } from '../../contracts/repair.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
 import type { MetaState } from '../../meta/state.ts';
 import type { NodeHealth } from './node-report.ts';
@@ -17,9 +16,6 @@ const OVERDUE_TIMER_MILLISECONDS = 60_000;
 /** A disk is nearly full with this many times the free space that the node needs. */
 const DISK_FACTOR = 4;
 const GROUPS_PART = 0.95;
-/** Parts of the size limit behind a waiting message. Messages are removed from 1 on. */
-const SIZE_RATIO_WARNING = 0.5;
-const SIZE_RATIO_CRITICAL = 0.9;
 
 export const finding = (runbook: number, problem: string, advice: string, critical = false): Finding => ({
   critical,
@@ -183,27 +179,4 @@ export function* timerFindings({ name, holdTimers }: TopicView, overdue: number)
     ? `The topic holds its timers. To let them fire: npx seriatim topic alter ${name} --hold-timers 0`
     : 'Check the clocks and the disks. If many timers are due together, wait.';
   yield { ...finding(19, problem, advice), topic: name };
-}
-
-/** Warns before the size limit or a full disk removes messages that wait for an operator. */
-export function* retentionFindings(
-  { topic, name }: Pick<SubscriptionSummary, 'topic' | 'name'>,
-  kept: KeptMessages | undefined,
-): Generator<Finding> {
-  const { overdue = 0, sizeRatio = 0 } = kept ?? {};
-  const subject = `Subscription ${name} of ${topic}`;
-  const advice =
-    'Resolve its parked, retrying and postponed groups, end its pauses, and let its consumers catch up.';
-  if (sizeRatio >= SIZE_RATIO_WARNING) {
-    yield finding(
-      7,
-      `${subject} has waiting messages at ${Math.floor(sizeRatio * 100)} % of the size limit. From 100 % on, retention removes them.`,
-      `${advice} Or raise the limit: npx seriatim topic alter ${topic} --retention-bytes SIZE`,
-      sizeRatio >= SIZE_RATIO_CRITICAL,
-    );
-  }
-  if (overdue > 0) {
-    const problem = `${subject} keeps ${count(overdue, 'message')} beyond the retention. A full disk would remove them.`;
-    yield finding(7, problem, advice);
-  }
 }

@@ -107,9 +107,17 @@ export async function reportOf(
       timerOverdueMs: partition.timerFigures().overdueMilliseconds,
       behind,
     });
-    figures.push(...measured);
+    figures.push(...measured.map(withKeptState));
   }
   return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()], sleepDamage };
+}
+
+/** Only the figures of a single partition tell the state of the group that holds it back. */
+function withKeptState(figures: SubscriptionFigures): SubscriptionFigures {
+  const { kept, oldest = {}, oldestUnsettledMs } = figures;
+  if (kept === undefined) return figures;
+  const state = BACKLOG_STATES.find((one) => oldest[one] === oldestUnsettledMs);
+  return { ...figures, kept: { ...kept, state } };
 }
 
 /** How the counts of two parts give the count of both. */
@@ -191,11 +199,20 @@ function addStuck(
   return { ...(a.milliseconds >= b.milliseconds ? a : b), groups: plus(a.groups, b.groups) };
 }
 
+/** The group is that of the worse part: one that refuses, else the fuller, else the more overdue. */
 function addKept(
   a: KeptMessages | undefined,
   b: KeptMessages | undefined,
   plus: Plus,
 ): KeptMessages | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  return { overdue: plus(a.overdue, b.overdue), sizeRatio: Math.max(a.sizeRatio, b.sizeRatio) };
+  const order =
+    Number(a.refuses ?? false) - Number(b.refuses ?? false) ||
+    a.sizeRatio - b.sizeRatio ||
+    a.overdue - b.overdue;
+  return {
+    ...(order >= 0 ? a : b),
+    overdue: plus(a.overdue, b.overdue),
+    sizeRatio: Math.max(a.sizeRatio, b.sizeRatio),
+  };
 }

@@ -11,13 +11,13 @@ import type { TopicId } from '../../contracts/cluster.ts';
 import type { SubscriptionFigures } from '../../contracts/repair.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { AwakeExplanation } from '../../control/awake-reasons.ts';
+import { EXPIRY_LEVEL } from '../../meta/levels.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { backupFindings } from './backup-findings.ts';
 import { credentialFindings } from './credential-findings.ts';
 import {
   clusterFindings,
   nodeFindings,
-  retentionFindings,
   silentNodeFinding,
   timerFindings,
   topicFindings,
@@ -28,6 +28,7 @@ import { memoryFindings } from './memory-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
 import { placementFindings } from './placement-findings.ts';
+import { retentionFindings } from './retention-findings.ts';
 import { sleepFindings } from './sleep-findings.ts';
 import { isLasting, stallFindings } from './stall-findings.ts';
 import {
@@ -117,7 +118,7 @@ export function overviewOf(
     ];
     const overdue = Math.max(...partitions.map(({ shard }) => led.get(shard)?.timerOverdueMs ?? 0));
     found.push(...timerFindings(record, overdue));
-    for (const { id: subscription, name, paused } of state.subscriptions(id)) {
+    for (const { id: subscription, name, paused, steps } of state.subscriptions(id)) {
       const isPartial = summary.silentPartitions > 0 || overlapping.has(subscription);
       const one = Object.assign({ topic, name, paused, isPartial }, figures.get(subscription) ?? NO_FIGURES);
       const placed = <Item>(items: Iterable<Item>): (Item & Pick<Cause, 'topic' | 'subscription'>)[] =>
@@ -129,7 +130,7 @@ export function overviewOf(
       found.push(
         ...placed(outboxFindings(one, one.stuckSend, state)),
         ...placed(subscriptionFindings(one)),
-        ...placed(retentionFindings(one, one.kept)),
+        ...placed(retentionFindings(one, !steps && state.featureLevel >= EXPIRY_LEVEL)),
       );
     }
     findings.push(...found.map((one) => ({ ...one, topic })));

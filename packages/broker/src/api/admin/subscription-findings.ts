@@ -6,6 +6,7 @@ import { finding } from './findings.ts';
 
 /** As in cluster/prometheus/alerts.yml. */
 const OLD_MESSAGE_MILLISECONDS: number = 10 * 60_000;
+const LONG_RETRY_MILLISECONDS: number = 5 * 60_000;
 /** Single failures are normal. Retries get a note from this many failures on, or from this age. */
 const NOTED_FAILURES = 3;
 const NOTED_MILLISECONDS = 60_000;
@@ -27,12 +28,12 @@ export function* subscriptionFindings(one: ReportedSubscription): Generator<Find
       `Fix the cause, and then retry the groups. To list the causes: npx seriatim group causes ${topic} ${name}`,
     );
   }
-  if (groupsRetrying > 0 && isOld(one.oldest?.retrying)) yield retryingFinding(one);
+  if (groupsRetrying > 0 && retriesLong(one)) yield retryingFinding(one);
   if (lost > 0) {
     yield finding(
       28,
       `Subscription ${name} of ${topic} has lost ${some(one, lost, 'message')} to retention.`,
-      'Add consumers, lengthen the retention, or set --retain-unread. This count stays until a reset.',
+      'Its messages expire. Add consumers, lengthen its --expire-after, or set --retain-unread. This count stays until a reset.',
     );
   }
   if (stuck !== undefined) {
@@ -57,9 +58,12 @@ export function* subscriptionFindings(one: ReportedSubscription): Generator<Find
 export function* subscriptionNotes(one: ReportedSubscription): Generator<Finding> {
   const { failuresMax, groupsRetrying } = one;
   const age = one.oldest?.retrying ?? 0;
-  if (groupsRetrying === 0 || isOld(age)) return;
+  if (groupsRetrying === 0 || retriesLong(one)) return;
   if (failuresMax >= NOTED_FAILURES || age >= NOTED_MILLISECONDS) yield retryingFinding(one);
 }
+
+const retriesLong = ({ oldest }: ReportedSubscription): boolean =>
+  (oldest?.retrying ?? 0) > LONG_RETRY_MILLISECONDS;
 
 function retryingFinding(one: ReportedSubscription): Finding {
   const { topic, name, groupsRetrying, oldest, retryingCauses } = one;
@@ -104,7 +108,7 @@ function* waitingGroupFindings({ topic, name, oldest }: ReportedSubscription): G
   }
 }
 
-const isOld = (milliseconds = 0): boolean => milliseconds > OLD_MESSAGE_MILLISECONDS;
+export const isOld = (milliseconds = 0): boolean => milliseconds > OLD_MESSAGE_MILLISECONDS;
 
 const some = ({ isPartial }: ReportedSubscription, number: number, noun: string): string =>
   `${isPartial ? 'at least ' : ''}${count(number, noun)}`;

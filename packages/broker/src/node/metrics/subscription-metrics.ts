@@ -78,13 +78,18 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
     ),
     gauge(
       'seriatim_retention_overdue',
-      'Messages kept beyond the retention time because they wait for an operator or a retry, in partitions led here.',
+      'Messages that stay beyond the retention time because the subscription has not settled them or an earlier one, in partitions led here.',
       bySubscription(node, ({ kept }) => kept?.overdue ?? 0),
     ),
     gauge(
       'seriatim_retention_size_ratio',
-      'How close retention is to removing a message that waits for an operator or a retry. It is the size of the oldest such message and all later ones, divided by the size limit of the partition. From 1 on, retention can remove the message. The node reports the highest value of the partitions that it leads.',
+      "The size of the subscription's oldest unsettled message and all later ones, divided by the size limit of the partition. From 1 on, the partition refuses producers. The node reports the highest value of the partitions that it leads.",
       bySubscription(node, ({ kept }) => kept?.sizeRatio ?? 0, Math.max),
+    ),
+    gauge(
+      'seriatim_backlog_full',
+      'Partitions led here that refuse producers with `BACKLOG_FULL` because of the subscription.',
+      bySubscription(node, ({ kept }) => Number(kept?.refuses ?? false)),
     ),
     gauge(
       'seriatim_step_states',

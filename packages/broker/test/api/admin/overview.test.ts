@@ -5,7 +5,7 @@ import { finding } from '../../../src/api/admin/findings.ts';
 import { type NodeReport, sumFigures } from '../../../src/api/admin/node-report.ts';
 import { overviewOf } from '../../../src/api/admin/overview.ts';
 import type { TopicView } from '../../../src/contracts/cluster.ts';
-import type { SubscriptionFigures } from '../../../src/contracts/repair.ts';
+import type { KeptMessages, SubscriptionFigures } from '../../../src/contracts/repair.ts';
 import { FakeMetaShard, registerNodes, topicCommand } from '../../meta/fakes.ts';
 import { createCommand } from '../../meta/subscription-command.ts';
 
@@ -158,7 +158,7 @@ test.each([
   [2, 1_000, 0, 0],
   [3, 1_000, 1, 0],
   [1, 60_000, 1, 0],
-  [1, HOUR, 0, 1],
+  [1, 300_001, 0, 1],
 ])(
   'after %i failures in %i ms, retries have %i notes and %i findings',
   (failuresMax, retrying, ...counts) => {
@@ -185,4 +185,30 @@ test('has a finding for dead letters, and a note for retries whose age is unknow
     expect.stringContaining('dead-letter topic. One cause is "HTTP 400"'),
   );
   expect(notes.map(({ problem }) => problem)).toEqual(['Subscription s of t has 2 retrying groups.']);
+});
+
+test.each<[string, Partial<KeptMessages>, Partial<KeptMessages>]>([
+  ['refuses', { refuses: true, sizeRatio: 0.1 }, { sizeRatio: 0.9 }],
+  ['is fuller', { sizeRatio: 0.9, overdue: 1 }, { sizeRatio: 0.6, overdue: 9 }],
+  ['is more overdue', { overdue: 9 }, { overdue: 1 }],
+  [
+    'refuses, beside a report of 0.2.0',
+    { refuses: true },
+    { group: undefined, state: undefined, sizeRatio: 2 },
+  ],
+])('names the group of the partition that %s', (_, worse, other) => {
+  const base = { overdue: 5, sizeRatio: 0 };
+  const parts = [
+    { kept: { ...base, group: 'worse', state: 'parked', ...worse } },
+    { kept: { ...base, group: 'other', state: 'ready', ...other } },
+  ] as const;
+  for (const ordered of [parts, parts.toReversed()]) {
+    expect(troublesWith(...ordered).findings.filter(({ runbook }) => runbook === 34)).toMatchObject([
+      {
+        critical: worse.refuses === true,
+        problem: expect.stringContaining('10 messages beyond the retention'),
+        advice: expect.stringContaining('group resolve t s worse --retry'),
+      },
+    ]);
+  }
 });
