@@ -64,6 +64,7 @@ describe('the console, while a partner is down', () => {
   test("shows a subscription's settings and retrying groups, and pauses and resumes it", async () => {
     await open('subscriptions/webhooks/deliver');
     await fact('Retries for').toEqual(['3 days']);
+    await fact('Unsettled messages expire').toEqual(['never']);
     await texts('td[data-name=Kind]').toEqual(Array(9).fill('retrying'));
     for (const [verb, badges] of [
       ['Pause', ['paused']],
@@ -73,6 +74,20 @@ describe('the console, while a partner is down', () => {
       await press(verb, dialog());
       await texts('h1 .badge.warning').toEqual(badges);
     }
+  });
+
+  test("shows a subscription's expiry, and that its start asked for removed messages", async () => {
+    const { subscriptions, topics } = nodes.cluster.admin;
+    await topics.create({ name: 'brief', partitions: 1, retention: '1s' });
+    const producer = nodes.cluster.producer();
+    await producer.send('brief', { group: 'g', value: 'gone' });
+    await producer.close();
+    await expect.poll(async () => (await topics.get('brief')).partitions[0]?.lowWatermark, SOON).toBe(1);
+    await subscriptions.create({ topic: 'brief', name: 'late', expireAfter: '2h' });
+    await open('subscriptions/brief/late');
+    await fact('Unsettled messages expire').toEqual(['after 2 hours']);
+    await fact('Retries for').toEqual(['1 hour']);
+    await shows('retention has removed up to 1 message that');
   });
 
   test('sends a test message with an id and headers, and shows its reply as text', async () => {
