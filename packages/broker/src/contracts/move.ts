@@ -92,8 +92,8 @@ export interface PartitionMoves {
    * Says what is left here of groups that moved away, in the order asked. `generation` is that of
    * the subscription. With null in place of a subscription, the answer is never `settled`.
    *
-   * With `waitedSince` (milliseconds since 1970), `unsettled` means that the group waits for an
-   * operator, or may have done so since then.
+   * A leader of 0.2.0 adds `waitedSince` to ask whether its retention must wait for the group. The
+   * answer is then always `unsettled`, which keeps the group's unsettled messages there.
    */
   remainders(
     subscription: (SubscriptionGeneration & { readonly waitedSince?: number }) | null,

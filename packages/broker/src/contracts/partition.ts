@@ -126,8 +126,10 @@ export interface IdHolder {
 export interface RetentionChange {
   readonly retentionMs: number;
   readonly retentionBytes: number;
-  /** A subscription that gives up `retainUnread`; 0: none. */
+  /** A subscription that gets an expiry, or is deleted; 0: none. */
   readonly subscription: number;
+  /** The expiry that it gets. Missing or 0: the topic's retention. */
+  readonly expireAfterMs?: number | undefined;
   /** That subscription is deleted. */
   readonly deleted: boolean;
 }

@@ -12,7 +12,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { POSTPONED_TIME_LEVEL, REMOVED_COUNT_LEVEL } from '../meta/levels.ts';
+import { EXPIRY_LEVEL, POSTPONED_TIME_LEVEL, REMOVED_COUNT_LEVEL } from '../meta/levels.ts';
 import {
   awaitedRoute,
   type CompressionConfig,
@@ -199,6 +199,7 @@ export class NodePartitions implements LocalPartitions {
       isAlwaysFenced: (producerId) => state.isAlwaysFenced(producerId),
       keepsPostponedTime: () => state.featureLevel >= POSTPONED_TIME_LEVEL,
       keepsRemovedCount: () => state.featureLevel >= REMOVED_COUNT_LEVEL,
+      hasExpiryLevel: () => state.featureLevel >= EXPIRY_LEVEL,
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,
       stateCache: this.stateCache,
@@ -211,8 +212,9 @@ export class NodePartitions implements LocalPartitions {
       drainers: this.#drainers,
       claimCopy: (bytes) => space.claimCopy(shard, bytes),
       sendsDeadLetters: (producerId) => this.#sendsDeadLetters(producerId),
-      majorityHasRoom: () => space.majorityHasRoom(shard),
+      isSpaceLow: () => !space.majorityHasRoom(shard),
       topic: wanted.topic.id,
+      topicName: wanted.topic.name,
       definitions: state,
       deadLetters,
       emits,

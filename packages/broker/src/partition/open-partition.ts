@@ -388,7 +388,7 @@ class LocalPartition implements OpenPartition {
   }
 
   previewRetention(change: RetentionChange): Promise<RetentionPreview> {
-    return forCaller(this.#leader?.retention.preview(change) ?? refuse());
+    return forCaller(this.#leader?.previewRetention(change) ?? refuse());
   }
 
   close(): void {

@@ -17,8 +17,8 @@ const DEFAULTS = {
   expiredReplies: 8_192,
   /** Groups that a repair resolves together. Each reads an entry, which may have megabytes. */
   repairedGroups: 8,
-  /** Heads that one refresh reads. Until the others are read, retention keeps more than it must. */
-  retentionHeads: 16,
+  /** Heads that one search reads. Until the others are read, retention keeps more than it must. */
+  retentionHeads: 1_000,
   /** Stays in one question to another partition. */
   askedStays: 1_000,
   /** Groups that one command ends. Applying it takes about 1 ms. */

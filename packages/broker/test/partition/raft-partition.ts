@@ -107,7 +107,7 @@ export class RaftPartition {
       definitions: new FakeDefinitions(),
       deadLetters: { write: () => Promise.resolve({ type: 'retry' }) },
       diskHasRoom: () => true,
-      majorityHasRoom: () => true,
+      isSpaceLow: () => false,
       catchUp: async () => {},
       config: { ...defaultPartitionConfig, entriesInFlightMax: 4, entryBytesMax: 200 },
       openShard: (machine) =>

@@ -35,6 +35,7 @@ export interface Setup {
   routesFail: Error | null;
   clockTrusted: boolean;
   diskHasRoom: boolean;
+  isSpaceLow: boolean;
   /** False: the node can't confirm that its settings and definitions are current. */
   isCurrent: boolean;
 }
@@ -42,6 +43,7 @@ export interface Setup {
 /** The services of a partition that is alone: it has no routes, and knows no other partitions. */
 export const ALONE = {
   topic: 1 as TopicId,
+  topicName: 'orders',
   partition: 0,
   routes: { partition: 0, count: () => 0, list: () => [] },
   routeCount: () => 0,
@@ -73,6 +75,7 @@ export const ALONE = {
   },
   onCleanup: () => {},
   holdsTimers: () => false,
+  hasExpiryLevel: (): boolean => true,
   keepsPostponedTime: (): boolean => true,
   keepsRemovedCount: (): boolean => true,
   quietTopics: { note: () => {}, recentLoad: () => 0, hasOther: () => false, isBusy: () => false },
@@ -80,7 +83,7 @@ export const ALONE = {
   diskTakesBacklog: () => true,
   diskHasReserve: () => true,
   claimCopy: () => true,
-  sendsDeadLetters: () => false,
+  sendsDeadLetters: (_producerId: number): boolean => false,
 } satisfies Partial<PartitionOptions>;
 
 type Surroundings = Partial<Pick<PartitionOptions, keyof typeof ALONE | 'memory'>>;
@@ -105,6 +108,7 @@ export async function setUp(
     routesFail: null as Error | null,
     clockTrusted: true,
     diskHasRoom: true,
+    isSpaceLow: false,
     isCurrent: true,
   };
   const partition = await openPartition({
@@ -123,7 +127,7 @@ export async function setUp(
     },
     clockTrusted: () => holder.clockTrusted,
     diskHasRoom: () => holder.diskHasRoom,
-    majorityHasRoom: () => holder.diskHasRoom,
+    isSpaceLow: () => holder.isSpaceLow,
     catchUp: async () => {
       if (!holder.isCurrent) throw new RefusalError('NOT_READY', 'meta has no leader');
     },

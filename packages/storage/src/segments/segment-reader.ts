@@ -27,6 +27,8 @@ export interface SegmentExtent {
   endOfOlder(timestamp: number): number;
   /** True if `endOfOlder` needs seek points that are only on disk. `offsetAtTime` loads them. */
   lacksSeekPoints(timestamp: number): boolean;
+  /** Bounds for the part of its bytes from the record at `offset` on. It reads no seek points. */
+  partFrom(offset: number): readonly [least: number, most: number];
 }
 
 /**
@@ -155,6 +157,12 @@ function extentsOf(shard: ShardSegments | undefined, canEndNewest: boolean): Seg
         index.firstTimestamp < timestamp &&
         timestamp <= index.lastTimestamp &&
         (index.seekPoints ?? seekPoints.cached(segment)) === undefined,
+      partFrom: (offset) => {
+        const points = index.seekPoints ?? seekPoints.cached(segment);
+        if (points === undefined) return [0, 1];
+        const after = Math.min(points.positionAfterOffset(offset), index.bytes);
+        return [1 - after / index.bytes, 1 - points.positionOfOffset(offset) / index.bytes];
+      },
     };
   });
 }

@@ -7,9 +7,10 @@ import type {
   WriterPosition,
 } from '../../contracts/cluster.ts';
 import { delayTime } from '../../contracts/node-time.ts';
+import type { RetentionChange, RetentionPreview } from '../../contracts/partition.ts';
 import type { SubscriptionId } from '../../contracts/subscription.ts';
 import type { GroupNumber } from '../state/group-key.ts';
-import { Appender } from './append/appender.ts';
+import { Appender, isFromProducer } from './append/appender.ts';
 import { appendRefusal } from './append/pending-batch.ts';
 import { WriterOpener } from './append/writer-opener.ts';
 import { runsFirstAttempt } from './dispatch/first-attempts.ts';
@@ -22,7 +23,10 @@ import { GroupAdministration } from './operator/group-administration.ts';
 import { SubscriptionReports } from './operator/subscription-reports.ts';
 import { ReplyExpirer } from './replies/reply-expirer.ts';
 import { ReplyWaits } from './replies/reply-waits.ts';
+import { BacklogGate } from './retention/backlog-gate.ts';
+import { Holds } from './retention/holds.ts';
 import { RetentionCheck } from './retention/retention-check.ts';
+import { previewRetention, type RetentionPreviewOptions } from './retention/retention-preview.ts';
 import { StateCarrier } from './retention/state-carrier.ts';
 import type { RouteRemover } from './routes/route-remover.ts';
 import { UnusedRoutes } from './routes/unused-routes.ts';
@@ -80,6 +84,7 @@ export class Leader {
   readonly #wakes: ScheduledWakes;
   readonly #idExpiry: IdExpiry;
   readonly #expiry: GroupExpiry;
+  readonly #preview: RetentionPreviewOptions;
 
   constructor(options: LeaderOptions) {
     const { remover, term } = options;
@@ -92,9 +97,11 @@ export class Leader {
     };
     const outboxes = new Outboxes({ ...base, isHandling });
     const removeRoutes = (routes: readonly OldRoute[]): void => void remover.remove(routes);
+    const holds = new Holds(base);
     // `append` stops producers earlier.
     const appender = new Appender({
       ...base,
+      backlog: new BacklogGate({ ...base, holds }),
       diskHasRoom: options.diskTakesBacklog,
       onOldRoutes: removeRoutes,
     });
@@ -125,8 +132,9 @@ export class Leader {
     };
     const wakes = new ScheduledWakes({ ...context, idleGroups, review });
     const carrier = new StateCarrier({ ...context, idleGroups });
-    const retention = new RetentionCheck({ ...context, administration, carrier, subscriptions });
-    this.reports = new SubscriptionReports({ ...context, retention, subscriptions });
+    const retention = new RetentionCheck({ ...context, administration, carrier, holds, subscriptions });
+    this.reports = new SubscriptionReports({ ...context, holds, subscriptions });
+    this.#preview = { ...context, holds, subscriptions };
 
     this.replyWaits = new ReplyWaits({ ...context, subscriptions });
     this.#replyExpirer = new ReplyExpirer(context);
@@ -151,6 +159,7 @@ export class Leader {
       // These come after the outboxes, which put each new entry into the cache.
       this.replyWaits.start();
       this.#replyExpirer.start();
+      holds.searchIfIdle();
       this.#startUpkeep();
     });
   }
@@ -167,15 +176,19 @@ export class Leader {
   }
 
   /** True for the batch of a producer, if the rest of the disk is kept for backlogs. */
-  #lacksSpaceFor({ forwarded, producerId }: AppendBatch): boolean {
-    const { diskHasRoom, sendsDeadLetters } = this.#options;
-    return !diskHasRoom() && forwarded === undefined && !sendsDeadLetters(producerId);
+  #lacksSpaceFor(batch: AppendBatch): boolean {
+    return !this.#options.diskHasRoom() && isFromProducer(this.#options, batch);
   }
 
   /** See Partition.openWriter. */
   openWriter(opening: WriterOpening, deadline: number): Promise<readonly WriterPosition[]> {
     const names = opening.groups.map(({ name }) => name);
     return forCaller(this.#sleep.whileAwake(names, () => this.#opener.open(opening, deadline), 'present'));
+  }
+
+  /** See Partition.previewRetention. */
+  previewRetention(change: RetentionChange): Promise<RetentionPreview> {
+    return previewRetention(this.#preview, change);
   }
 
   /** For a test node. See IdExpiry.nextTime. */

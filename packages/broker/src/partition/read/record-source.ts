@@ -10,6 +10,8 @@ import type { EntriesFound } from '../state/memory-tail.ts';
 /** A closed or open segment. */
 export interface SegmentView {
   readonly lastIndex: number;
+  /** Offset of its first record. -1 or missing: it begins where the segment before it ends. */
+  readonly firstOffset?: number;
   /** First offset after the segment. */
   readonly nextOffset: number;
   /** Highest time stamp in it, milliseconds since 1970. */
@@ -26,6 +28,8 @@ export interface SegmentView {
   endOfOlder(timestamp: number): number;
   /** True if `endOfOlder` needs seek points that are only on disk. `offsetAtTime` loads them. */
   lacksSeekPoints?(timestamp: number): boolean;
+  /** Bounds for the part of its bytes from the record at `offset` on, from 0 to 1. */
+  partFrom?(offset: number): readonly [least: number, most: number];
 }
 
 /** What a segment counts for retention, which keeps the same messages with compression. */

@@ -27,12 +27,6 @@ export function applyStanding(state: CommandTarget, standing: Standing): void {
       key > UNGROUPED_KEY && state.names.has(groupOfKey(key))
         ? causeOf(reason, state.nameOf(key))
         : undefined,
-    hasMessagesAfter(key, sequence) {
-      if (key === UNGROUPED_KEY) return sequence < state.nextOffset;
-      const group = groupOfKey(key);
-      if (!state.names.has(group)) return false;
-      return state.former.has(group) || sequence < state.records.lastSequence(group);
-    },
   });
 }
 

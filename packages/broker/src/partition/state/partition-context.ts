@@ -19,6 +19,7 @@ import type { PartitionState } from './partition-state.ts';
 /** What a partition's replica gets from its node. */
 export interface NodeServices {
   readonly topic: TopicId;
+  readonly topicName: string;
   /** This partition's number in the topic. */
   readonly partition: number;
   readonly clock: Clock;
@@ -79,6 +80,8 @@ export interface NodeServices {
   readonly keepsPostponedTime: () => boolean;
   /** True when all nodes know the count of messages that were removed before a start. */
   readonly keepsRemovedCount: () => boolean;
+  /** True when subscriptions can give up messages, and a size limit refuses producers. */
+  readonly hasExpiryLevel: () => boolean;
   /** True if this node knows a name for the producer. */
   readonly isNamedProducer: (producerId: number) => boolean;
   /** See WriterRecord. False if this node does not know the name. */
@@ -108,11 +111,8 @@ export interface NodeServices {
   readonly claimCopy: (bytes: number) => boolean;
   /** False below the disk's lower limit. Steps go on until then, as retention waits for them. */
   readonly diskHasReserve: () => boolean;
-  /**
-   * False while appends would be refused even if all nodes ran. Only then does retention give up
-   * waiting messages.
-   */
-  readonly majorityHasRoom: () => boolean;
+  /** While true, a partition that holds messages beyond its retention refuses producers. */
+  readonly isSpaceLow: () => boolean;
   /**
    * Resolves when `settings` and `definitions` are current, or rejects with a RefusalError.
    * Retention by age waits for that.

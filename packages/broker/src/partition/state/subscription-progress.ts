@@ -13,7 +13,7 @@ export const ACTIONS_KEPT = 1000;
 export const GENERATION_START_SINCE = 4;
 /** The first image version that has the names of ended groups in the actions. */
 export const ENDED_NAMES_SINCE = 6;
-/** The first image version that has the streaks of rows, and `streakEnds`. */
+/** The first image version that has the streaks of rows. */
 export const STREAKS_SINCE = 16;
 /** The first image version that has the postponed time of streaks. */
 export const POSTPONED_TIME_SINCE = 17;
@@ -48,18 +48,8 @@ export class SubscriptionProgress {
   rows: SubscriptionRows = new SubscriptionRows();
   readonly sessions: Set<string> = new Set();
   actions: KeptAction[] = [];
-  /**
-   * When waiting messages could last continue, milliseconds since 1970. Images don't have it, so
-   * replicas may differ.
-   */
-  continuedAt: number = Number.NEGATIVE_INFINITY;
-  /**
-   * When a group with further messages last ended its retries, by how long they lasted. The key `n`
-   * stands for less than 2^n milliseconds, and at least half of that. Replicas may differ.
-   */
-  readonly retryEnds: Map<number, { continuedAt: number }> = new Map();
-  /** The times in `retryEnds` that come from streaks. Images have them. */
-  readonly streakEnds: Map<number, number> = new Map();
+  /** The rewinds that this replica has applied. Images don't have it, so replicas may differ. */
+  rewinds = 0;
 
   constructor(id: number) {
     this.id = id as SubscriptionId;
@@ -67,14 +57,8 @@ export class SubscriptionProgress {
 
   note(action: KeptAction): void {
     this.actions.push(action);
-    if (letsContinue(action)) this.continuedAt = action.time;
+    if (action.action === 'rewind') this.rewinds++;
     if (this.actions.length > ACTIONS_KEPT) this.actions.shift();
-  }
-
-  noteRetries(beganAt: number, endedAt: number, hadStreak: boolean): void {
-    const bits = Math.abs(endedAt - beganAt).toString(2).length;
-    this.retryEnds.set(bits, { continuedAt: endedAt });
-    if (hadStreak) this.streakEnds.set(bits, endedAt);
   }
 
   copy(): SubscriptionProgress {
@@ -89,9 +73,6 @@ export class SubscriptionProgress {
     copy.rows = this.rows.copy();
     for (const session of this.sessions) copy.sessions.add(session);
     copy.actions = [...this.actions];
-    copy.continuedAt = this.continuedAt;
-    for (const [bits, end] of this.retryEnds) copy.retryEnds.set(bits, end);
-    for (const [bits, time] of this.streakEnds) copy.streakEnds.set(bits, time);
     return copy;
   }
 }
@@ -102,11 +83,6 @@ export function firstUnsettled({ floor, rows }: SubscriptionProgress, key: Group
   if (row < 0) return floor;
   // The row of a group that is not behind may be out of date, because the floor is ahead of it.
   return (rows.flags(row) & FLAG_BEHIND) !== 0 ? rows.next(row) : Math.max(floor, rows.next(row));
-}
-
-/** True for an operator's action after which waiting messages are delivered. */
-export function letsContinue({ action }: Pick<ActionRecord, 'action'>): boolean {
-  return /^(reset|resume|rewind|resolve-)/.test(action);
 }
 
 /** Writes a subscription into an image of this version, and yields between its items. */
@@ -137,9 +113,9 @@ export function* writeSubscription(
     yield;
   }
   if (version < STREAKS_SINCE) return;
-  const { rows, streakEnds } = subscription;
-  writer.varint(streakEnds.size);
-  for (const [bits, time] of streakEnds) writer.varint(bits).varint(time);
+  const { rows } = subscription;
+  // The format has a list of pairs here, which is no longer used.
+  writer.varint(0);
   writer.varint(rows.streaks.size);
   for (const [key, streak] of rows.streaks.entries()) {
     writeStreak(writer.varint(key), streak, version >= POSTPONED_TIME_SINCE);
@@ -173,17 +149,8 @@ export function* readSubscription(
     const who = reader.string();
     subscription.actions.push({ time, ...group, sequence, action, who, why: reader.string() });
   }
-  // A full list may have lost the action, which is then older than the list's first one.
-  const { actions } = subscription;
-  const last = actions.findLast(letsContinue) ?? (actions.length >= ACTIONS_KEPT ? actions[0] : undefined);
-  subscription.continuedAt = last?.time ?? Number.NEGATIVE_INFINITY;
   if (version < STREAKS_SINCE) return subscription;
-  for (let left = reader.varint(); left > 0; left--) {
-    const bits = reader.varint();
-    const continuedAt = reader.varint();
-    subscription.streakEnds.set(bits, continuedAt);
-    subscription.retryEnds.set(bits, { continuedAt });
-  }
+  for (let unused = 2 * reader.varint(); unused > 0; unused--) reader.varint();
   for (let left = reader.varint(); left > 0; left--) {
     const key = reader.varint() as GroupKey;
     subscription.rows.streaks.set(key, readStreak(reader, version >= POSTPONED_TIME_SINCE));

@@ -45,7 +45,7 @@ export const FLAGS_OF_HEAD: number =
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;
 
-/** Flags of a group whose messages retention keeps. It also keeps those of a retrying one. */
+/** Flags of a group that waits. A retrying one waits too, and has no flag. */
 export const FLAGS_WAITING: number = FLAGS_BLOCKING | FLAG_POSTPONED;
 
 /** Flags of a group whose head failed for good. */
@@ -142,11 +142,6 @@ export class SubscriptionRows {
    * whole delay again.
    */
   delayedAt: PagedMap<number, GroupKey> = new PagedMap();
-  /**
-   * When a group last began or ended a postponement, by key, milliseconds since 1970. Images don't
-   * have it, so replicas may differ.
-   */
-  postponements: PagedMap<{ continuedAt: number }, GroupKey> = new PagedMap();
   #pages = new SharedPages((page: Float64Array) => page.slice());
   /** Row number + 1 by hash; 0: free. At most half full. Null: made when it is needed. */
   #index: Int32Array | null = null;
@@ -327,7 +322,6 @@ export class SubscriptionRows {
     this.details.delete(key);
     this.replacements.delete(key);
     this.delayedAt.delete(key);
-    this.postponements.delete(key);
   }
 
   /** True if the row can be dropped: with this floor it says nothing new. */
@@ -353,7 +347,6 @@ export class SubscriptionRows {
       if (this.saysNothing(row, floor)) {
         this.details.delete(this.key(row));
         this.delayedAt.delete(this.key(row));
-        this.postponements.delete(this.key(row));
         continue;
       }
       if (kept !== row) this.#move(row, kept);
@@ -377,7 +370,6 @@ export class SubscriptionRows {
     copy.streaks = this.streaks.copy();
     copy.replacements = this.replacements.copy();
     copy.delayedAt = this.delayedAt.copy();
-    copy.postponements = this.postponements.copy();
     return copy;
   }
 

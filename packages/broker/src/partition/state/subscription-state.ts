@@ -33,9 +33,7 @@ import {
 } from './subscription-progress.ts';
 import {
   FLAG_BEHIND,
-  FLAG_DEAD_LETTERING,
   FLAG_PARKED,
-  FLAG_PAUSED,
   FLAG_POSTPONED,
   FLAG_REPLACED,
   FLAGS_BLOCKING,
@@ -43,14 +41,9 @@ import {
   type SubscriptionRows,
 } from './subscription-rows.ts';
 
-/** A dead letter is late if it has held its group up for longer than this. */
-const LATE_MILLISECONDS = 60_000;
-
 /** What a standing needs to know about the partition's groups. */
 interface KnownGroups {
   has(group: GroupNumber): boolean;
-  /** True if the group may have messages after this sequence, here or in a later partition. */
-  hasMessagesAfter(key: GroupKey, sequence: number): boolean;
   /** Undefined if the group has no name in memory. */
   causeOf(key: GroupKey, reason: string): NamedCause | undefined;
 }
@@ -162,8 +155,7 @@ export class SubscriptionsState {
     if (all.some(({ removedBeforeStart }) => removedBeforeStart > 0)) return REMOVED_COUNT_SINCE;
     for (const { rows } of all)
       for (const [, { postponed }] of rows.streaks.entries()) if (postponed > 0) return POSTPONED_TIME_SINCE;
-    if (all.some(({ rows, streakEnds }) => rows.streaks.size > 0 || streakEnds.size > 0))
-      return STREAKS_SINCE;
+    if (all.some(({ rows }) => rows.streaks.size > 0)) return STREAKS_SINCE;
     return all.some(({ actions }) => actions.some(({ key }) => key === ENDED)) ? ENDED_NAMES_SINCE : 0;
   }
 
@@ -289,7 +281,6 @@ function isInUse({ rows, floor }: SubscriptionProgress, key: GroupKey, byPast: b
 function carryOver(before: SubscriptionProgress, after: SubscriptionProgress): void {
   for (const session of before.sessions) after.sessions.add(session);
   after.actions = before.actions;
-  after.continuedAt = before.continuedAt;
   for (let row = 0; row < before.rows.count; row++) {
     const deadLetters = before.rows.deadLetters(row);
     if (deadLetters > 0) after.rows.setDeadLetters(after.rows.add(before.rows.key(row)), deadLetters);
@@ -311,9 +302,6 @@ function applyRow(
   const row = found < 0 ? rows.add(key) : found;
   const flagsBefore = rows.flags(row);
   const failuresBefore = rows.failures(row);
-  const wasRetrying = rows.isRetrying(row);
-  const streakBefore = wasRetrying ? rows.streaks.get(key) : undefined;
-  const delayBefore = rows.delay(row);
   const routeEpoch = reader.varint();
   const settled = reader.varint();
   const sameHead = settled === rows.settled(row) && routeEpoch === rows.routeEpoch(row);
@@ -334,25 +322,11 @@ function applyRow(
     rows.setFailures(row, 0, 0);
     rows.setDeadLetters(row, 0);
   }
-  // One command can settle the head, and also have a failure of the next one.
-  const retriesEnd = wasRetrying && !(sameHead && rows.isRetrying(row));
-  const continues = retriesEnd && (flags & (FLAG_PARKED | FLAG_PAUSED)) === 0;
-  if (continues && groups.hasMessagesAfter(key, settled)) {
-    // Without a streak, the estimate errs towards a longer time, which keeps messages.
-    const beganAt =
-      streakBefore?.since ??
-      Math.min(rows.details.get(key)?.time ?? head.time, head.time - failuresBefore * delayBefore);
-    subscription.noteRetries(beganAt, head.time, streakBefore !== undefined);
-  }
   const isNewAttempt = !sameHead || rows.failures(row) !== failuresBefore;
   // Two postponements can give equal rows, so each such row of the dispatcher starts the delay.
   const isPostponed = byItself && (flags & FLAG_POSTPONED) !== 0;
   if (rows.delay(row) === 0) rows.delayedAt.delete(key);
   else if (isPostponed || isNewAttempt) rows.delayedAt.set(key, now);
-  if (((flagsBefore | flags) & FLAG_POSTPONED) !== 0) rows.postponements.set(key, { continuedAt: head.time });
-  const failedAt =
-    (flagsBefore & ~flags & FLAG_DEAD_LETTERING) !== 0 ? rows.details.get(key)?.time : undefined;
-  if (Math.abs(head.time - (failedAt ?? head.time)) > LATE_MILLISECONDS) subscription.continuedAt = head.time;
   // Without a streak, the time stays: earlier releases wrote such rows, and applied them so.
   if (isPostponed || (hasStreak && isNewAttempt)) {
     // Otherwise a new leader's first list would need seconds for the causes of 100,000 groups.

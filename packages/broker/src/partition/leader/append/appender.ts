@@ -35,10 +35,13 @@ export interface AppenderOptions
     | 'diskHasRoom'
     | 'isNamedProducer'
     | 'memory'
+    | 'sendsDeadLetters'
     | 'settings'
     | 'term'
     | 'state'
   > {
+  /** See BacklogGate. */
+  readonly backlog: { refusal(pendingBytes: number): string | null };
   /** Called with routes that clients still use although their groups ended here. */
   readonly onOldRoutes: (routes: readonly OldRoute[]) => void;
 }
@@ -48,6 +51,7 @@ interface Flight {
   readonly entry: PlannedEntry;
   /** The batches in the entry, and other batches whose answer depends on it. */
   readonly batches: PendingBatch[];
+  readonly bytes: number;
 }
 
 /**
@@ -72,6 +76,7 @@ export class Appender {
   readonly #queue: PendingBatch[] = [];
   #queueBytes = 0;
   readonly #flights = new Set<Flight>();
+  #flightBytes = 0;
   #fencesInFlight = 0;
   #lastFlight: Flight | null = null;
   #flushScheduled = false;
@@ -150,7 +155,7 @@ export class Appender {
       this.#options.acrossTerms.answers.bytes + batch.body.length > unansweredBytesMax;
     const mayStore = this.#term.isConfirmed && canStamp(this.#options.clock) && this.#options.diskHasRoom();
     if (isBusy || !mayStore || !this.#planner.beginsAll(batch)) return null;
-    if (this.#proposeMissingFences(batch) !== null) return null;
+    if (this.#backlogRefusal(batch) !== null || this.#proposeMissingFences(batch) !== null) return null;
     if (this.#term.propose(encodeAwaitRoute(routeEpoch)).type === 'refused') return null;
     return this.appendNow(batch, deadline);
   }
@@ -178,6 +183,7 @@ export class Appender {
         answers.remove(pending);
         resolve(answer);
       });
+      pending.passesBacklog = atOnce;
       answers.add(pending);
       if (atOnce) this.#queue.unshift(pending);
       else this.#queue.push(pending);
@@ -219,7 +225,7 @@ export class Appender {
       settled(fate);
     });
     if (result.type === 'refused') return result.reason;
-    flight = { entry: this.#planner.fence(producerId, epoch), batches: [] };
+    flight = { entry: this.#planner.fence(producerId, epoch), batches: [], bytes: 0 };
     this.#fencesInFlight++;
     this.#flights.add(flight);
     this.#lastFlight = flight;
@@ -290,7 +296,10 @@ export class Appender {
       return false;
     }
     planner.begin(this.#options.clock.wallTime());
-    for (const pending of batches) if (!pending.answered) planner.plan(pending);
+    for (const pending of batches) {
+      if (pending.answered) continue;
+      planner.plan(pending, pending.passesBacklog ? null : this.#backlogRefusal(pending.batch));
+    }
     const old = planner.takeForgotten();
     if (old.length > 0) this.#options.onOldRoutes(old);
     if (planner.empty) {
@@ -299,7 +308,7 @@ export class Appender {
       return true;
     }
     const { data, entry } = planner.finish();
-    const flight: Flight = { entry, batches };
+    const flight: Flight = { entry, batches, bytes: data.length };
     const result = this.#term.propose(this.#stored(data), (fate) => this.#settled(flight, fate));
     if (result.type === 'refused') {
       planner.rollBack();
@@ -307,6 +316,7 @@ export class Appender {
       return false;
     }
     this.#options.acrossTerms.appendedBytes += data.length;
+    this.#flightBytes += data.length;
     this.#removeFront(batches.length);
     this.#flights.add(flight);
     this.#lastFlight = flight;
@@ -315,6 +325,11 @@ export class Appender {
       pending.waits = 1;
     }
     return true;
+  }
+
+  #backlogRefusal(batch: AppendBatch): string | null {
+    const refusal = this.#options.backlog.refusal(this.#flightBytes);
+    return refusal !== null && isFromProducer(this.#options, batch) ? refusal : null;
   }
 
   /** An append command in the form that the log gets. */
@@ -395,12 +410,20 @@ export class Appender {
   }
 
   #settled(flight: Flight, fate: Fate): void {
-    this.#flights.delete(flight);
+    if (this.#flights.delete(flight)) this.#flightBytes -= flight.bytes;
     if (this.#lastFlight === flight) this.#lastFlight = null;
     if (fate.type === 'applied') this.#planner.applied(flight.entry);
     for (const pending of flight.batches) if (!pending.answered) pending.settle(OUTCOMES[fate.type]);
     this.#unblock();
   }
+}
+
+/** False for emits and dead letters. They pass where producers stop, so that a backlog can drain. */
+export function isFromProducer(
+  { sendsDeadLetters }: Pick<LeaderContext, 'sendsDeadLetters'>,
+  { forwarded, producerId }: AppendBatch,
+): boolean {
+  return forwarded === undefined && !sendsDeadLetters(producerId);
 }
 
 /** The answer of a replica that does not lead, or is closed. */

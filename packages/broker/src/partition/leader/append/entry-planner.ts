@@ -269,8 +269,11 @@ export class EntryPlanner {
     return this.#memory.complaint('ids', 'producer') ?? this.#memory.complaint('replies', 'producer');
   }
 
-  /** Adds a batch to the entry; what becomes of each run is noted in `pending`. */
-  plan(pending: PendingBatch): void {
+  /**
+   * Adds a batch to the entry; what becomes of each run is noted in `pending`. With the text
+   * `backlogFull`, it refuses each new run. A run that is stored already still gets its receipt.
+   */
+  plan(pending: PendingBatch, backlogFull: string | null = null): void {
     const batch = pending.batch;
     const checker = this.#checker;
     pending.begin(this.#timestamp);
@@ -288,6 +291,8 @@ export class EntryPlanner {
       let verdict = checker.check(batch, run, this.#nextGroup);
       if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
         verdict = checker.checkMark(batch, batch.forwarded, run);
+      if (verdict === VERDICT_TAKE && backlogFull !== null)
+        verdict = checker.refuse('BACKLOG_FULL', backlogFull);
       if (verdict === VERDICT_TAKE && idComplaint !== null && bringsIds(batch, run))
         verdict = checker.refuse('OVERLOADED', idComplaint);
       if (verdict === VERDICT_TAKE && timers !== null)

@@ -47,6 +47,8 @@ export class PendingBatch {
   /** About what it adds to an entry. */
   readonly bytes: number;
   readonly charge: number;
+  /** True if a full backlog does not stop it: the leader's own timers, or a batch checked before. */
+  passesBacklog = false;
   answered = false;
   /** True once the batch is part of a proposal. Until it is answered, its outcome is unknown. */
   proposed = false;
@@ -173,7 +175,11 @@ export class PendingBatch {
     this.#answer(answer);
   }
 
-  #receipt(): AppendReceipt {
+  #receipt(): AppendAnswer {
+    // The long text would otherwise travel once for each run.
+    const errors = this.#errors;
+    if (errors.length === this.batch.runs && errors[0] && errors.every(({ code }) => code === 'BACKLOG_FULL'))
+      return appendRefusal('BACKLOG_FULL', errors[0].message);
     if (this.duplicatesInFlight > 0) this.#status = this.#status.map((status) => status % IN_FLIGHT);
     const rows = this.#rows(this.#errors);
     const receipt = this.#verdicts === null ? rows : { ...rows, verdicts: this.#verdicts };

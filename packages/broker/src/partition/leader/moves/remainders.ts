@@ -1,15 +1,13 @@
 import type { PartitionMoves, Remainder } from '../../../contracts/move.ts';
-import { isFuture } from '../../../contracts/node-time.ts';
-import type { Time } from '../../../runtime/time.ts';
 import { type GroupNumber, keyOfGroup, NO_GROUP } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
 import type { StayView } from '../../state/stay-view.ts';
 import { firstUnsettled, type SubscriptionProgress } from '../../state/subscription-progress.ts';
-import { FLAGS_BLOCKING, FLAGS_WAITING } from '../../state/subscription-rows.ts';
+import { FLAGS_BLOCKING } from '../../state/subscription-rows.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 
 /** What the answer depends on. */
-export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'settings' | 'state'> {
+export interface RemainderOptions extends Pick<LeaderContext, 'state'> {
   /** True while a consumer or an operator works on a group. */
   readonly inUse: (group: GroupNumber) => boolean;
   readonly outboxes: { hasUnsent(subscription: number, group: GroupNumber): boolean };
@@ -21,19 +19,13 @@ export interface RemainderOptions extends Pick<LeaderContext, 'clock' | 'setting
  * {@link unsettledIfReplied} adds them for many stays at once.
  */
 export function remainderOf(
-  { clock, settings, state, inUse, outboxes }: RemainderOptions,
+  { state, inUse, outboxes }: RemainderOptions,
   subscription: Parameters<PartitionMoves['remainders']>[0],
   stay: StayView | undefined,
 ): Remainder {
-  const group = stay?.group ?? NO_GROUP;
-  if (subscription?.waitedSince !== undefined) {
-    const { id, waitedSince } = subscription;
-    const progress = state.subscriptions.get(id);
-    if (progress === undefined) return 'settled';
-    if (hasRetriedLong(clock, progress, settings().retentionMs, waitedSince)) return 'unsettled';
-    return hasWaited(clock, progress, group, waitedSince) ? 'unsettled' : 'settled';
-  }
+  if (subscription?.waitedSince !== undefined) return 'unsettled';
   if (stay === undefined) return 'nothing';
+  const { group } = stay;
   // The group must not end while its state or its ids are here. Its later emits must not overtake
   // those from here.
   const isKept = stay.hasState || state.steps.marks.has(group) || state.ids.has(group);
@@ -71,42 +63,4 @@ function isSettledUpTo(progress: SubscriptionProgress, group: GroupNumber, lastO
   const key = keyOfGroup(group);
   const next = firstUnsettled(progress, key);
   return next > lastOffset && (progress.rows.flagsOf(key) & FLAGS_BLOCKING) === 0;
-}
-
-/**
- * True if waiting messages could continue at `since` or later. It replaces a stamp from the future
- * with the present, so that retention does not wait until that date.
- */
-export function hasContinued(clock: Time, noted: { continuedAt: number }, since: number): boolean {
-  if (isFuture(clock, noted.continuedAt)) noted.continuedAt = clock.wallTime();
-  return noted.continuedAt >= since;
-}
-
-/**
- * True if retries that used up much of the retention ended at `since` or later. Half of the
- * retention always counts, and less than a quarter never does.
- */
-export function hasRetriedLong(
-  clock: Time,
-  { retryEnds }: SubscriptionProgress,
-  retentionMs: number,
-  since: number,
-): boolean {
-  for (const [bits, end] of retryEnds) {
-    if (2 ** bits > retentionMs / 2 && hasContinued(clock, end, since)) return true;
-  }
-  return false;
-}
-
-/**
- * True if a group waits here for an operator, retries or is postponed, or if that may have been so
- * until `since` or later. `group` is NO_GROUP if the partition has forgotten it.
- */
-function hasWaited(clock: Time, progress: SubscriptionProgress, group: GroupNumber, since: number): boolean {
-  if (hasContinued(clock, progress, since)) return true;
-  if (group < 0) return false;
-  if (progress.rows.isRetryingKey(keyOfGroup(group))) return true;
-  const postponement = progress.rows.postponements.get(keyOfGroup(group));
-  if (postponement !== undefined && hasContinued(clock, postponement, since)) return true;
-  return (progress.rows.flagsOf(keyOfGroup(group)) & FLAGS_WAITING) !== 0;
 }

@@ -416,14 +416,14 @@ export class GroupAdministration implements PartitionAdministration {
     groups: readonly GroupRoute[],
     deadline: number,
   ): Promise<readonly Remainder[]> {
-    const { clock, outboxes, settings, sleeping, state, subscriptions } = this.#options;
+    const { outboxes, sleeping, state, subscriptions } = this.#options;
     const inUse = (group: GroupNumber): boolean => subscriptions.uses(group);
     const answer = (stay: StayView | undefined): Remainder => {
       const dispatcher = subscription === null ? undefined : subscriptions.dispatcher(subscription.id);
       // A pause or a rewind that is not committed yet must hold the group back too.
       const isActedOn = dispatcher && stay && this.#operator.isActing(dispatcher, keyOfGroup(stay.group));
       if (isActedOn) return 'unsettled';
-      return remainderOf({ clock, settings, state, inUse, outboxes }, subscription, stay);
+      return remainderOf({ state, inUse, outboxes }, subscription, stay);
     };
     const answerAll = (stays: readonly (StayView | undefined)[]): readonly Remainder[] =>
       subscription === null ? unsettledIfReplied(state, stays, stays.map(answer)) : stays.map(answer);

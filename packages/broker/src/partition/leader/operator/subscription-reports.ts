@@ -9,8 +9,7 @@ import { appliedFigures, type CountLater, SubscriptionMeter } from './subscripti
 
 export interface SubscriptionReportsOptions extends LaterStaysOptions {
   readonly outboxes: Pick<Outboxes, 'figures' | 'isBlocked' | 'isStuck' | 'stuckGroups' | 'stuckSend'>;
-  /** It knows the messages that it keeps because a subscription waits for an operator. */
-  readonly retention: { keptFor(subscription: number): KeptMessages | undefined };
+  readonly holds: { keptFor(subscription: number): KeptMessages | undefined };
   readonly subscriptions: Pick<PartitionSubscriptions, 'dispatchers'>;
 }
 
@@ -29,7 +28,7 @@ export class SubscriptionReports {
 
   /** See PartitionDispatch.standings. */
   *standings(): IterableIterator<SubscriptionStanding> {
-    const { outboxes, retention, subscriptions } = this.#options;
+    const { holds, outboxes, subscriptions } = this.#options;
     for (const [id, dispatcher] of subscriptions.dispatchers) {
       const { consumers, groups, letters, progress, settlements, totals } = dispatcher;
       const survey = this.surveys.of(dispatcher);
@@ -45,14 +44,14 @@ export class SubscriptionReports {
         deadLetters: letters.stored,
         survey,
         steps: dispatcher.settings().steps ? outboxes.figures(id) : undefined,
-        kept: retention.keptFor(id),
+        kept: holds.keptFor(id),
       };
     }
   }
 
   /** See PartitionDispatch.figures. */
   async figures(until: number): Promise<readonly SubscriptionFigures[]> {
-    const { clock, outboxes, retention, state, subscriptions, term } = this.#options;
+    const { clock, holds, outboxes, state, subscriptions, term } = this.#options;
     const figures: SubscriptionFigures[] = [];
     for (const applied of [...state.subscriptions.all()]) {
       const { id } = applied;
@@ -72,7 +71,7 @@ export class SubscriptionReports {
         oldestUnsettledMs: Math.max(0, ...Object.values(survey?.oldest ?? {})),
         groupsReady: survey?.ready ?? 0,
         groupsBlocked: outboxes.stuckGroups(id).length,
-        kept: retention.keptFor(id),
+        kept: holds.keptFor(id),
         stuckSend: outboxes.stuckSend(id),
       });
     }

@@ -4,13 +4,8 @@
  * be trusted.
  */
 import type { TopicSettings } from '@seriatim/protocol';
-import type { KeptMessages } from '../../../contracts/repair.ts';
 import { plainSize, type SegmentView } from '../../read/record-source.ts';
-
-/** For a full disk, one check gives up about this many bytes that wait for an operator. */
-const YIELD_BYTES_MAX = 64 * 1024 * 1024;
-/** Fewer bytes do not help a full disk, so their messages stay. */
-const YIELD_BYTES_MIN = 1024 * 1024;
+import type { PartitionState } from '../../state/partition-state.ts';
 
 /** A topic's retention limits. 0 means no limit. */
 export type RetentionLimits = Pick<TopicSettings, 'retentionMs' | 'retentionBytes'>;
@@ -31,15 +26,13 @@ export interface RetentionCut {
  * - By size, it removes whole segments that are not needed to keep `retentionBytes`. So the log may
  *   exceed this limit by less than a segment.
  *
- * `wallTime` is null if the clock is not trusted. Records from `neededFrom` on are kept. Records
- * from `waitingFrom` on are removed only by size.
+ * `wallTime` is null if the clock is not trusted. Records from `neededFrom` on are kept.
  */
 export function decideRetention(
   segments: readonly SegmentView[],
   limits: RetentionLimits,
   wallTime: number | null,
   neededFrom: number = Number.POSITIVE_INFINITY,
-  waitingFrom: number = Number.POSITIVE_INFINITY,
 ): RetentionCut {
   const keptSince = keptSinceOf(limits, wallTime);
   let kept = 0;
@@ -48,9 +41,9 @@ export function decideRetention(
   for (const segment of segments) {
     kept -= plainSize(segment);
     const tooMuch = limits.retentionBytes > 0 && kept >= limits.retentionBytes;
-    const tooOld = segment.lastTimestamp < keptSince && segment.nextOffset <= waitingFrom;
+    const tooOld = segment.lastTimestamp < keptSince;
     if (!segment.closed || !(tooMuch || tooOld) || segment.nextOffset > neededFrom) {
-      const endOfOlder = Math.min(segment.endOfOlder(keptSince), neededFrom, waitingFrom);
+      const endOfOlder = Math.min(segment.endOfOlder(keptSince), neededFrom);
       return { ...cut, lowWatermark: Math.max(cut.lowWatermark, endOfOlder) };
     }
     cut = { lowWatermark: segment.nextOffset, firstIndex: segment.lastIndex + 1 };
@@ -59,46 +52,29 @@ export function decideRetention(
 }
 
 /**
- * Returns the `waitingFrom` for a full disk: the end of the oldest segments that only waiting
- * messages keep. It gives up a few segments at a time, because these may free enough of the disk.
+ * The bytes that a partition keeps; 0: no limit. Live states come on top, or their copies would
+ * push out messages that have just arrived.
  */
-export function yieldToDisk(
-  segments: readonly SegmentView[],
-  limits: RetentionLimits,
-  wallTime: number | null,
-  waitingFrom: number,
-): number {
-  const keptSince = keptSinceOf(limits, wallTime);
-  let [end, bytes] = [waitingFrom, 0];
-  for (const segment of segments) {
-    if (segment.lastTimestamp >= keptSince || bytes >= YIELD_BYTES_MAX) break;
-    // A segment before `waitingFrom` goes anyway. It counts, because it may free enough.
-    bytes += segment.bytes;
-    end = Math.max(end, segment.nextOffset);
-  }
-  return bytes >= YIELD_BYTES_MIN ? end : waitingFrom;
+export function sizeLimitOf(retentionBytes: number, { replies, sleep, steps }: PartitionState): number {
+  return retentionBytes && retentionBytes + steps.stateBytes + replies.bytes + sleep.lasting.sums.copyBytes;
 }
 
-/** Says how near the limits are to a message at `waitingFrom` that waits for an operator. */
-export function keptMessages(
-  segments: readonly SegmentView[],
-  limits: RetentionLimits,
-  wallTime: number,
-  waitingFrom: number,
-): KeptMessages {
-  const { lowWatermark } = decideRetention(segments, { ...limits, retentionBytes: 0 }, wallTime);
-  let [start, newerBytes] = [0, 0];
+/** About the bytes of the log from the record at `offset` on. */
+export function bytesFrom(segments: readonly SegmentView[], offset: number): number {
+  let [start, bytes] = [0, 0];
   for (const segment of segments) {
-    const { nextOffset } = segment;
-    // Within a segment, all records are taken to have the same size.
-    const part = start >= waitingFrom ? 1 : (nextOffset - waitingFrom) / (nextOffset - start);
-    if (nextOffset > waitingFrom) newerBytes += plainSize(segment) * part;
+    const { firstOffset = start, nextOffset } = segment;
+    if (start > offset) {
+      bytes += plainSize(segment);
+    } else if (nextOffset > offset) {
+      // Within what the index knows, all records are taken to have the same size.
+      const part = (nextOffset - offset) / (nextOffset - Math.min(offset, Math.max(start, firstOffset)));
+      const [least, most] = segment.partFrom?.(offset) ?? [0, 1];
+      bytes += plainSize(segment) * Math.min(most, Math.max(least, part));
+    }
     start = nextOffset;
   }
-  return {
-    overdue: Math.max(0, lowWatermark - waitingFrom),
-    sizeRatio: limits.retentionBytes === 0 ? 0 : newerBytes / limits.retentionBytes,
-  };
+  return bytes;
 }
 
 /** Records with an earlier time stamp are too old; -1: none is. */

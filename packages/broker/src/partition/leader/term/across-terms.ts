@@ -7,6 +7,8 @@ export class AcrossTerms {
   readonly answers: OpenAnswers;
   /** Each use has its own period. Short terms would never see a whole period. */
   readonly futureStamps: Readonly<Record<'expiry' | 'retention' | 'sleep', FutureStamps>>;
+  /** The same for the expiries of subscriptions, by their milliseconds. */
+  readonly expiryStamps: Map<number, FutureStamps> = new Map();
   /** When the replica was opened, in monotonic milliseconds. */
   readonly openedAt: number;
   /** When the last round of expiry began or was left out, in monotonic milliseconds. */

@@ -1,5 +1,5 @@
-import type { Clock } from '@seriatim/multiraft';
 import { isFuture, timeAgo } from '../../../contracts/node-time.ts';
+import type { Time } from '../../../runtime/time.ts';
 import type { SegmentView } from '../../read/record-source.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
@@ -17,13 +17,13 @@ interface Moment {
  * two periods.
  */
 export class FutureStamps {
-  readonly #clock: Clock;
+  readonly #clock: Time;
   /** The last two, the newer one first. */
   #moments: readonly Moment[] = [];
   /** Groups that moved here with a future stamp. They have no offset that shows their age. */
   readonly #arrivals = new Map<GroupNumber, { readonly stamp: number; readonly at: number }>();
 
-  constructor(clock: Clock) {
+  constructor(clock: Time) {
     this.#clock = clock;
   }
 

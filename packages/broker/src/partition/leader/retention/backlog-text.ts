@@ -1,0 +1,71 @@
+/** Words the refusal BACKLOG_FULL. */
+import { size, span } from '@seriatim/protocol/words';
+import { groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
+import {
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_PAUSED,
+  FLAG_POSTPONED,
+} from '../../state/subscription-rows.ts';
+import type { LeaderContext } from '../term/leader-context.ts';
+import type { Hold } from './holds.ts';
+
+/** A name that a shell and the command line both take as it is. */
+const PLAIN_NAME = /^\w[\w.:@/+-]*$/;
+
+export type BacklogTextOptions = Pick<
+  LeaderContext,
+  'definitions' | 'partition' | 'settings' | 'state' | 'topicName'
+>;
+
+/** Names the limit, the subscription and the group that hold the partition back, and the remedy. */
+export function backlogText(options: BacklogTextOptions, hold: Hold): string {
+  const { definitions, partition, settings, topicName: topic } = options;
+  const { retentionBytes, retentionMs } = settings();
+  const { group, progress, refusesFor, sizeRatio } = hold;
+  const name = definitions.subscriptionById(progress.id)?.name;
+  const limit =
+    sizeRatio >= 1 ? `size limit of ${size(retentionBytes)}` : `retention of ${span(retentionMs)}`;
+  const place = `partition ${partition} of topic "${topic}"`;
+  const problem =
+    refusesFor === 'size'
+      ? `${place} is at its ${limit}`
+      : `disk space is low, and ${place} holds messages beyond its ${limit}`;
+  const subscription = name === undefined ? `subscription ${progress.id}` : `subscription "${name}"`;
+  const ofGroup = group?.name ? `of group ${JSON.stringify(group.name)}` : 'without a group';
+  const message = group === undefined ? 'its oldest message' : `a message ${ofGroup}`;
+  const other =
+    refusesFor === 'size'
+      ? `Or raise the limit: npx seriatim topic alter ${topic} --retention-bytes SIZE`
+      : 'Or add disk space';
+  const remedy =
+    name === undefined
+      ? `To find it: npx seriatim subscription list ${topic}`
+      : remedyOf(options, hold, name);
+  return `${problem}, because ${subscription} has not settled ${message}. ${remedy}. ${other}`;
+}
+
+function remedyOf({ definitions, state, topicName }: BacklogTextOptions, hold: Hold, name: string): string {
+  const { group, progress } = hold;
+  const subscription = `${topicName} ${name}`;
+  const flags = group === undefined ? 0 : progress.rows.flagsOf(group.key);
+  const word = group === undefined || PLAIN_NAME.test(group.name) ? group?.name : group.name ? 'GROUP' : "''";
+  const explain = `npx seriatim group explain ${subscription} ${word}`;
+  if ((flags & FLAG_PARKED) !== 0)
+    return `The group is parked. Fix the cause, and run: npx seriatim group resolve ${subscription} ${word} --retry`;
+  if (definitions.subscriptionById(progress.id)?.paused)
+    return `The subscription is paused. Run: npx seriatim subscription resume ${subscription}`;
+  if ((flags & FLAG_PAUSED) !== 0)
+    return `The group is paused. Run: npx seriatim subscription resume ${subscription} --group ${word}`;
+  if ((flags & FLAG_DEAD_LETTERING) !== 0) return `Its dead letter is not stored yet. To see why: ${explain}`;
+  if (progress.sessions.size === 0)
+    return `Start a worker. If nobody needs the subscription: npx seriatim subscription delete ${subscription}`;
+  const catchUp = `Let its workers catch up, or add some. To see the lag: npx seriatim subscription lag ${subscription}`;
+  if (group === undefined) return catchUp;
+  if (progress.rows.isRetryingKey(group.key)) return `The group is retrying. To see why: ${explain}`;
+  if ((flags & FLAG_POSTPONED) !== 0) return `The group is postponed. To see why: ${explain}`;
+  const number = groupOfKey(group.key);
+  const hasMoved =
+    group.key !== UNGROUPED_KEY && state.names.has(number) && state.records.stays(number).length > 0;
+  return hasMoved ? `The group may wait for its earlier partition. To see why: ${explain}` : catchUp;
+}
