@@ -16,6 +16,8 @@ export const DECLARATIONS_LEVEL = 11;
 export const POSTPONED_TIME_LEVEL = 11;
 /** A partition remembers how many messages retention had removed before a subscription's start. */
 export const REMOVED_COUNT_LEVEL = 11;
+/** The deletion of a group leaves its ids until their window ends. */
+export const DELETED_IDS_LEVEL = 11;
 /** Subscriptions can give up messages, and a partition at its size limit refuses producers. */
 export const EXPIRY_LEVEL = 11;
 

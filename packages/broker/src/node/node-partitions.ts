@@ -12,7 +12,12 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import { EXPIRY_LEVEL, POSTPONED_TIME_LEVEL, REMOVED_COUNT_LEVEL } from '../meta/levels.ts';
+import {
+  DELETED_IDS_LEVEL,
+  EXPIRY_LEVEL,
+  POSTPONED_TIME_LEVEL,
+  REMOVED_COUNT_LEVEL,
+} from '../meta/levels.ts';
 import {
   awaitedRoute,
   type CompressionConfig,
@@ -197,6 +202,7 @@ export class NodePartitions implements LocalPartitions {
       holdsTimers: () => Boolean(state.shardOwner(shard)?.topic.holdTimers),
       isNamedProducer: (producerId) => state.isNamedProducer(producerId),
       isAlwaysFenced: (producerId) => state.isAlwaysFenced(producerId),
+      keepsDeletedIds: () => state.featureLevel >= DELETED_IDS_LEVEL,
       keepsPostponedTime: () => state.featureLevel >= POSTPONED_TIME_LEVEL,
       keepsRemovedCount: () => state.featureLevel >= REMOVED_COUNT_LEVEL,
       hasExpiryLevel: () => state.featureLevel >= EXPIRY_LEVEL,

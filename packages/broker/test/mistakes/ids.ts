@@ -327,14 +327,14 @@ export const idMistakes: readonly Mistake<Library>[] = [
     mutants: [{ file: MOVED, find: 'epoch !== 0 && epoch <= ', replace: 'false && epoch <= ' }],
   },
   {
-    title: 'a deleted group loses its ids, and its neighbour keeps them',
+    title: 'a deleted group keeps its ids',
     check: async ({ idTopic }) => {
       const topic = await idTopic();
       const runs = [X, { ...X, group: 'b' }];
       await topic.send(runs);
       await topic.delete('a');
-      expect(await topic.send(runs)).toBe('stored 2/2, repeat 1/1');
+      expect(await topic.send(runs)).toBe('repeat 0/1, repeat 1/1');
     },
-    mutants: [{ file: 'partition/state/delete-command.ts', find: 'state.ids.drop(group);', replace: '' }],
+    mutants: [{ file: 'partition/state/delete-command.ts', find: 'if (!deletion.keepsIds) ', replace: '' }],
   },
 ];

@@ -76,6 +76,7 @@ export const ALONE = {
   onCleanup: () => {},
   holdsTimers: () => false,
   hasExpiryLevel: (): boolean => true,
+  keepsDeletedIds: (): boolean => true,
   keepsPostponedTime: (): boolean => true,
   keepsRemovedCount: (): boolean => true,
   quietTopics: { note: () => {}, recentLoad: () => 0, hasOther: () => false, isBusy: () => false },

@@ -101,7 +101,8 @@ export interface GroupCalls {
    * has the outcome `unknown`, the group may be deleted in part: call again. Throws INVALID_GROUP,
    * or INVALID_ARGUMENT for an unknown option.
    *
-   * A repeated call also deletes what was sent since the first one.
+   * A repeated call also deletes what was sent since the first one. The ids of the group's sends
+   * stay for the topic's `idWindow`, so a repeat of such a send stores nothing.
    */
   delete(topic: string, group: string, options?: ActorOptions): Promise<DeleteGroupResponse>;
 }

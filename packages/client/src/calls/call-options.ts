@@ -41,8 +41,8 @@ export interface MessageCallOptions extends ReplyOptions {
    *
    * The topic remembers the id for its `idWindow`, and at least until the message's step has run.
    * After the step, it keeps the id for about half of `idWindow`, or longer. If you delete the
-   * group, the topic forgets the id at once. If retention removes the message, the id can expire
-   * although no step has run.
+   * group, a repeat still stores nothing, and fails with NO_REPLY. If retention removes the message,
+   * the id can expire although no step has run.
    * @defaultValue a new id
    */
   readonly id?: SendId;

@@ -2,7 +2,7 @@
 import { GROUP_TIMERS_MAX } from '@seriatim/protocol';
 import { expect } from 'vitest';
 import type { Mistake } from '../../../testkit/test/mutants/mistakes.ts';
-import { type Library, setUp } from './scene.ts';
+import { type Library, LOSING, setUp } from './scene.ts';
 
 const STEPS = { steps: true, emitsTo: ['full', 't'] };
 const SLEEPY = { groupTtl: '1s', cleanupInterval: '5s' };
@@ -357,7 +357,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'hides no loss of another group',
     async check(library) {
-      const { admin, broker, collect, send, totals } = await setUp(library, {}, { retention: '1m' });
+      const { admin, broker, collect, send, totals } = await setUp(library, LOSING, { retention: '1m' });
       await send('b1 b2');
       await broker.advance('5m');
       await send('a1 a2');
@@ -372,7 +372,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'tells a reader of the partition where to continue after deleted messages',
     async check(library) {
-      const { admin, broker, read, send } = await setUp(library, {}, { retention: '1m' });
+      const { admin, broker, read, send } = await setUp(library, LOSING, { retention: '1m' });
       await send('b1 a1 a2');
       await admin.groups.delete('t', 'a');
       const values: string[] = [];
@@ -394,7 +394,7 @@ export const CHECKS: readonly Mistake<Library>[] = [
   {
     title: 'counts as lost only what retention had removed before',
     async check(library) {
-      const { admin, broker, collect, send, totals } = await setUp(library, {}, { retention: '1m' });
+      const { admin, broker, collect, send, totals } = await setUp(library, LOSING, { retention: '1m' });
       await send('a1 a2');
       await broker.advance('5m');
       await send('a3 b1');

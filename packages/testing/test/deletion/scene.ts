@@ -4,6 +4,9 @@ import type * as library from './library.ts';
 
 export type Library = typeof library;
 
+/** Retention does not wait for such a subscription. */
+export const LOSING = { retainUnread: false };
+
 /** The topic t with the subscription s. The topic full has no space for another group. */
 export async function setUp(
   { TestBroker }: Library,

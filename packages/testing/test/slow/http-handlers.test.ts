@@ -120,6 +120,19 @@ describe.each(['node', 'fetch'] as const)('%sHandler', (kind) => {
     expect(onError).not.toHaveBeenCalled();
   });
 
+  it('runs no method for a repeat after the deletion of the entity', async () => {
+    const { broker, post, stored, sums } = await setUp(kind);
+    expect(await post('/ann/add', '5', keyed('a'))).toEqual([200, 5]);
+    await broker.cluster.admin.groups.delete('sums', 'ann');
+    expect(await post('/ann/add', '5', keyed('a'))).toMatchObject([
+      424,
+      { error: { code: 'NO_REPLY', retry: false } },
+    ]);
+    await expect(sums.of('ann').add(5, { id: 'a' })).rejects.toMatchObject({ code: 'NO_REPLY' });
+    expect(await stored()).toEqual([]);
+    expect(await post('/ann/add', '1', keyed('b'))).toEqual([200, 1]);
+  });
+
   it('decodes a key once, and authorises the key that it calls', async () => {
     const authorize = vi.fn(() => true);
     const { post, sums } = await setUp(kind, { prefix: '/api/sums', authorize });

@@ -55,20 +55,15 @@ export const CALL_ACTIONS: Readonly<Record<string, CallAction>> = {
       return calls.intervene('replay', null, subscriptions.reset(CALLS, TELLER, 'earliest', { state }));
     }),
   repeatParked,
-  repeatDeleted: async (calls, shared) => {
-    const { clients, random } = calls.scene;
-    const order = await stored(calls, random.pick([shared, calls.newName('deleted')]));
-    if (random.chance(0.3)) await move(calls, order);
-    if (random.chance(0.3)) await waitFor(calls, () => calls.isAsleep(order.group));
-    await calls.intervene('deletion', order.group, clients.admin.groups.delete(CALLS, order.group));
-    await storeAgain(calls, order, 'idsFreedByDeletion');
-  },
+  repeatDeleted,
   repeatLate: async (calls, group) => {
     const order = await stored(calls, group);
     await calls.scene.sleep(SHORT_WINDOW_MILLISECONDS - 1_500);
     await calls.repeat(order);
     await calls.scene.sleep(1_500 + LINGER_MILLISECONDS);
-    await storeAgain(calls, order, 'idsFreedByWindow');
+    const before = calls.copies(order).length;
+    await calls.repeat(order);
+    calls.scene.count('idsFreedByWindow', Number(before > 0 && calls.copies(order).length > before));
   },
   shareRun,
 };
@@ -79,12 +74,6 @@ async function stored(calls: CallScene, group: string): Promise<Order> {
   const order = calls.order(group, random.pick(['keep', 'clear']));
   await calls.begin(order, random.pick(['call', 'raw']));
   return order;
-}
-
-async function storeAgain(calls: CallScene, order: Order, name: string): Promise<void> {
-  const before = calls.copies(order).length;
-  await calls.repeat(order);
-  calls.scene.count(name, Number(before > 0 && calls.copies(order).length > before));
 }
 
 function move(calls: CallScene, order: Order): Promise<unknown> {
@@ -161,6 +150,30 @@ async function crashCaller(calls: CallScene, group: string): Promise<void> {
   callers.crash(caller);
   const hasHeard = Object.keys(await first).length > 0;
   await calls.repeat(order, hasHeard || calls.copies(order).length === 0 ? undefined : 'repeatsAfterCrash');
+}
+
+/** Repeats a call during the deletion of its group, and after it. The group may move and sleep. */
+async function repeatDeleted(calls: CallScene, shared: string): Promise<void> {
+  const { clients, random } = calls.scene;
+  const group = random.pick([shared, calls.newName('deleted')]);
+  const order = await stored(calls, group);
+  const deleteGroup = (): Promise<void> =>
+    calls.intervene('deletion', group, clients.admin.groups.delete(CALLS, group));
+  const moveAndSleep = async (): Promise<void> => {
+    if (random.chance(0.3)) await move(calls, order);
+    if (random.chance(0.3)) await waitFor(calls, () => calls.isAsleep(group));
+  };
+  await moveAndSleep();
+  await Promise.all([
+    random.chance(0.3) && calls.begin(calls.order(group)),
+    random.chance(0.3) && calls.repeat(order),
+    deleteGroup(),
+  ]);
+  if (random.chance(0.3)) await stored(calls, group);
+  if (random.chance(0.2)) await deleteGroup();
+  await moveAndSleep();
+  await calls.repeat(order, 'repeatsAfterDeletion');
+  if (random.chance(0.3)) await calls.callers.attempt(withOtherValue(order), 'send');
 }
 
 /** Retention removes the message, and wants the segment that has its reply. */

@@ -1,4 +1,7 @@
-/** Checks that each id takes effect once, and that each repeat gets the first receipt and reply. */
+/**
+ * Checks that each id takes effect once, and that each repeat gets the first receipt and reply.
+ * A deletion ends the reply, and not the id.
+ */
 import type {
   CallAttempt,
   CallEffect,
@@ -54,6 +57,8 @@ function checkCopy(story: Story, copy: Copy): string | undefined {
     return `refused: ${placeOf(copy)} is stored, but each attempt with that value was refused`;
   if (length > 1 + since(story, 'replay', copy).length)
     return `effect: ${placeOf(copy)} has taken effect ${length} times`;
+  if (copy.effects.some(({ at }) => isDeleted(story, copy, at)))
+    return `deleted: ${placeOf(copy)} has taken effect after its deletion`;
   if (length === 0 && !mayBeDropped(story, copy)) return `effect: ${placeOf(copy)} has taken no effect`;
   return undefined;
 }
@@ -77,6 +82,8 @@ function checkAttempt(story: Story, attempt: CallAttempt): string | undefined {
       : `first receipt: ${JSON.stringify(receipt)} names no message with this id`;
   if (copy.value !== value) return `reused: another value is answered with ${placeOf(copy)}`;
   if (isGone(story, copy, attempt)) return `id kept: ${placeOf(copy)} answers after its id has ended`;
+  if (reply !== undefined && isDeleted(story, copy, attempt.from))
+    return `deleted: ${placeOf(copy)} is answered "${reply}" after its deletion`;
   return checkReceipt(story, copy, attempt) ?? checkReply(story, copy, attempt) ?? checkStep(copy, attempt);
 }
 
@@ -136,7 +143,6 @@ function checkHalts(attempts: readonly CallAttempt[]): string[] {
 
 /** An id lasts for the window, and for as long as its step is outstanding. */
 function mayBeForgotten(story: Story, copy: Copy, at: number): boolean {
-  if (since(story, 'deletion', copy).some(({ from }) => from <= at)) return true;
   const isHandled = copy.effects.some((effect) => effect.at <= at) || mayBeDropped(story, copy, at);
   return isHandled && copy.from + story.windowMilliseconds < at;
 }
@@ -146,14 +152,16 @@ function mayBeDropped(story: Story, copy: Copy, at = Number.POSITIVE_INFINITY): 
   return [...since(story, 'skip', copy), ...since(story, 'deletion', copy)].some(({ from }) => from <= at);
 }
 
-/** True if the message was deleted before the attempt began, or another one had got its id. */
-function isGone({ copies, interventions }: Story, copy: Copy, attempt: CallAttempt): boolean {
-  return (
-    copies.slice(copies.indexOf(copy) + 1).some(({ until }) => until < attempt.from) ||
-    interventions.some(
-      ({ type, isConfirmed, from, until }) =>
-        type === 'deletion' && isConfirmed && copy.until < from && until <= attempt.from,
-    )
+/** True if another message had got the id before the attempt began. */
+function isGone({ copies }: Story, copy: Copy, attempt: CallAttempt): boolean {
+  return copies.slice(copies.indexOf(copy) + 1).some(({ until }) => until < attempt.from);
+}
+
+/** True if the message was surely deleted by the time `at`. */
+function isDeleted({ interventions }: Story, copy: Copy, at: number): boolean {
+  return interventions.some(
+    ({ type, isConfirmed, from, until }) =>
+      type === 'deletion' && isConfirmed && copy.until < from && until <= at,
   );
 }
 

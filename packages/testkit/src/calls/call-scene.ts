@@ -216,7 +216,7 @@ export class CallScene {
       this.scene.count(code, attempts.filter((attempt) => attempt.code === code).length);
   }
 
-  /** Ids with the short window must end by themselves. Only a deletion ends the others. */
+  /** The ids must end by themselves: after a last step, or after a deletion and a shorter window. */
   async #release(): Promise<void> {
     const { scene } = this;
     const retry = (run: () => Promise<unknown>): Promise<void> =>
@@ -231,6 +231,9 @@ export class CallScene {
       else
         await retry(() => this.intervene('deletion', group, scene.clients.admin.groups.delete(CALLS, group)));
     }
+    await retry(() =>
+      scene.clients.admin.topics.alter(CALLS, { idWindow: `${SHORT_WINDOW_MILLISECONDS}ms` }),
+    );
     for (const topic of [CALLS, CALL_EFFECTS]) await retry(() => retain(scene, topic, 500));
   }
 }

@@ -59,7 +59,23 @@ test.each<[string, Partial<CallHistory>]>([
   ],
   ['a reset of all groups', { ...REPLAYED, ...operator('replay', 50, { group: null }) }],
   ['a second message after the window', storedAgain(WINDOW + 2)],
-  ['a second message after a deletion', { ...storedAgain(100), ...operator('deletion', 50) }],
+  [
+    'the first receipt and NO_REPLY after a deletion',
+    { ...operator('deletion', 50), ...repeat({ receipt: receipt(0), duplicate: true, code: 'NO_REPLY' }) },
+  ],
+  [
+    'a refusal of another value after a deletion',
+    { ...operator('deletion', 50), ...repeat({ value: '20', code: 'ID_REUSED', isNotApplied: true }) },
+  ],
+  [
+    'a second message after the window, if the first was deleted before its step',
+    {
+      ...PARKED,
+      ...operator('deletion', 50),
+      stored: [copy(0, 1), copy(1, 2 * WINDOW)],
+      effects: [effect(1, 3 * WINDOW)],
+    },
+  ],
   ['NO_REPLY after the window', repeat({ receipt: receipt(0), code: 'NO_REPLY' }, 2 * WINDOW)],
   [
     'NO_REPLY after a skip',
@@ -89,10 +105,11 @@ test.each<[string, string, Partial<CallHistory>]>([
     'a second message while the step is outstanding',
     { ...PARKED, stored: [copy(0, 1), copy(1, 5 * WINDOW)], effects: [...PARKED.effects, effect(1, 9_999)] },
   ],
+  ['id twice', 'a second message after a deletion', { ...storedAgain(100), ...operator('deletion', 50) }],
   [
-    'id twice',
-    'the deletion of another group',
-    { ...storedAgain(100), ...operator('deletion', 50, { group: 'h' }) },
+    'effect',
+    'a message without a step, and the deletion of another group',
+    { ...PARKED, effects: [], ...operator('deletion', 50, { group: 'h' }) },
   ],
   ['effect', 'two steps without a replay', REPLAYED],
   ['effect', 'two steps, and a replay before the message', { ...REPLAYED, ...operator('replay', -9) }],
@@ -128,7 +145,8 @@ test.each<[string, string, Partial<CallHistory>]>([
   ],
   ['reused', 'another value with the first receipt', repeat({ value: '20', receipt: receipt(0) })],
   ['reused', 'a refusal of the same value', repeat({ code: 'ID_REUSED' })],
-  ['id kept', 'a reply after a deletion', { ...operator('deletion', 50), ...repeat({ reply: 'first' }) }],
+  ['deleted', 'a step after a deletion', { ...PARKED, ...operator('deletion', 50) }],
+  ['deleted', 'a reply after a deletion', { ...operator('deletion', 50), ...repeat({ reply: 'first' }) }],
   [
     'id kept',
     'the reply of an earlier use of the id',

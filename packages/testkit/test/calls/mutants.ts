@@ -83,11 +83,18 @@ export const mutants: readonly OperationMutant[] = [
     edits: edit(`${PARTITION}/leader/leader.ts`, 'idExpiry.start();', ''),
   },
   {
-    name: 'a deletion keeps the ids',
-    rule: 'id kept',
+    name: 'a deletion removes the ids',
+    rule: 'id twice',
     actions: 'repeatDeleted',
     seed: 1,
-    edits: edit(`${PARTITION}/state/delete-command.ts`, 'state.ids.drop(group);', ''),
+    edits: edit(`${PARTITION}/state/delete-command.ts`, 'if (!deletion.keepsIds) ', ''),
+  },
+  {
+    name: 'a deletion keeps the replies',
+    rule: 'deleted',
+    actions: 'repeatDeleted',
+    seed: 1,
+    edits: edit(`${PARTITION}/state/delete-command.ts`, 'state.replies.deleteGroup(', 'void ('),
   },
   {
     name: 'a replay replaces the first reply',

@@ -43,7 +43,7 @@ test.each([
   ['repeatRewound,repeatReset,call', 'repeatsAfterRewind,repeatsAfterReset'],
   [
     'repeatParked,repeatDeleted,repeatLate,send',
-    'GROUP_BLOCKED,repeatsParkedBeyondWindow,idsFreedByDeletion,idsFreedByWindow',
+    'GROUP_BLOCKED,repeatsParkedBeyondWindow,repeatsAfterDeletion,idsFreedByWindow',
   ],
   [
     'upgrade,call,call,repeat,backup,kill,wipeNode',

@@ -437,6 +437,7 @@ class BrokerServicer(object):
         all partitions and subscriptions. Its leases end. Its next message continues its sequence. The
         bytes stay on disk until retention removes them. After an error with outcome unknown, the group
         may be deleted in part: repeat the call. A repeat also deletes what was sent meanwhile.
+        The ids of the group's sends stay for their window, so a repeat of such a send stores nothing.
         NOT_FOUND: UNKNOWN_TOPIC. INVALID_ARGUMENT: INVALID_GROUP. UNAVAILABLE: NO_LEADER, NOT_LEADER,
         NOT_READY.
         """

@@ -19,7 +19,12 @@ import {
 } from './command.ts';
 import type { CommandTarget } from './command-target.ts';
 import { COMMAND_COMPRESSED_APPEND } from './compressed-append.ts';
-import { applyDeleteGroup, COMMAND_DELETE_GROUP, decodeDeleteGroup } from './delete-command.ts';
+import {
+  applyDeleteGroup,
+  COMMAND_DELETE_CONTENTS,
+  COMMAND_DELETE_GROUP,
+  decodeDeleteGroup,
+} from './delete-command.ts';
 import { applyForgetReasons, COMMAND_FORGET_REASONS, decodeForgetReasons } from './forget-reasons.ts';
 import {
   applyEnd,
@@ -321,6 +326,13 @@ export const COMMANDS: readonly CommandRow[] = [
   row({
     kind: COMMAND_DELETE_GROUP,
     name: 'deleteGroup',
+    hasRecords: false,
+    decode: ({ data }) => decodeDeleteGroup(data),
+    apply: applyDeleteGroup,
+  }),
+  row({
+    kind: COMMAND_DELETE_CONTENTS,
+    name: 'deleteContents',
     hasRecords: false,
     decode: ({ data }) => decodeDeleteGroup(data),
     apply: applyDeleteGroup,

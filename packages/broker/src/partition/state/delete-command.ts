@@ -1,5 +1,5 @@
 /**
- * Command 29 of a partition's log: it deletes one stay of a group. `v` is a
+ * Commands 29 and 37 of a partition's log: each deletes one stay of a group. `v` is a
  * varint. `text` and `bytes` are a length v and that many bytes. After version and kind:
  * - v group number, v route epoch
  * - v marks, each (text source, v position)
@@ -15,14 +15,18 @@ import { type GroupNumber, keyOfGroup } from './group-key.ts';
 import { COMMAND_STEPS, decodeSteps } from './steps/step-command.ts';
 import { decodeStanding } from './subscription-command.ts';
 
-/** Kind: a stay of a group loses its messages, states, timers, ids and reasons. */
+/** Kind: a stay of a group loses its messages, states, replies, timers and reasons. */
+export const COMMAND_DELETE_CONTENTS = 37;
+/** Kind: it loses its ids too. Leaders write it only at feature level 10. */
 export const COMMAND_DELETE_GROUP = 29;
 
 /** In place of a position: the last send that this partition has committed before the command. */
 export const ALL_SENDS_SO_FAR = 0;
 
-/** What a deleteGroup command says. */
+/** What a deleteContents or deleteGroup command says. */
 export interface StayDeletion {
+  /** False: the command has the kind {@link COMMAND_DELETE_GROUP}. */
+  readonly keepsIds: boolean;
   readonly group: GroupNumber;
   readonly routeEpoch: number;
   /** The group refuses the sends up to these marks, as if it had them already. */
@@ -32,8 +36,9 @@ export interface StayDeletion {
 }
 
 /** The command's bytes. */
-export function encodeDeleteGroup({ group, routeEpoch, marks, actions }: StayDeletion): Uint8Array {
-  const writer = beginCommand(COMMAND_DELETE_GROUP).varint(group).varint(routeEpoch).varint(marks.length);
+export function encodeDeleteGroup({ keepsIds, group, routeEpoch, marks, actions }: StayDeletion): Uint8Array {
+  const kind = keepsIds ? COMMAND_DELETE_CONTENTS : COMMAND_DELETE_GROUP;
+  const writer = beginCommand(kind).varint(group).varint(routeEpoch).varint(marks.length);
   for (const { source, position } of marks) writer.string(source).varint(position);
   writer.varint(actions.length);
   for (const action of actions) writer.delimited(action);
@@ -45,6 +50,7 @@ export function decodeDeleteGroup(data: Uint8Array): StayDeletion {
   const reader = new ByteReader(data, 2);
   const readMark = (): SendMark => ({ source: reader.string(), position: reader.varint() });
   return {
+    keepsIds: commandKind(data) === COMMAND_DELETE_CONTENTS,
     group: reader.varint() as GroupNumber,
     routeEpoch: reader.varint(),
     marks: Array.from({ length: reader.count() }, readMark),
@@ -52,7 +58,7 @@ export function decodeDeleteGroup(data: Uint8Array): StayDeletion {
   };
 }
 
-/** Applies a deleteGroup command. The group keeps its name, its sequence and its writers. */
+/** The group keeps its name, its sequence, its writers and its ids, so it still knows each repeat. */
 export function applyDeleteGroup(state: CommandTarget, deletion: StayDeletion, entry: Entry): void {
   const { deleted, names, records, steps, subscriptions, timers } = state;
   const { group, routeEpoch, marks, actions } = deletion;
@@ -66,7 +72,7 @@ export function applyDeleteGroup(state: CommandTarget, deletion: StayDeletion, e
   }
   for (const { source, position } of marks)
     steps.marks.raise(source, group, position === ALL_SENDS_SO_FAR ? steps.lastPosition : position);
-  state.ids.drop(group);
+  if (!deletion.keepsIds) state.ids.drop(group);
   state.replies.deleteGroup(group, names.view(group), state.lowWatermark);
   timers.take(group);
   state.timersChanged(group);

@@ -76,6 +76,8 @@ export interface NodeServices {
   readonly clockTrusted: () => boolean;
   /** True while an operator holds the timers, so that none may fire. */
   readonly holdsTimers: () => boolean;
+  /** True when all nodes know the deletion that keeps a group's ids. */
+  readonly keepsDeletedIds: () => boolean;
   /** True when all nodes know the postponed time of a streak. */
   readonly keepsPostponedTime: () => boolean;
   /** True when all nodes know the count of messages that were removed before a start. */

@@ -214,18 +214,20 @@ const CARRY = encodeCarry({
   sends: [1, 3].map((position) => ({ ...SEND, position })),
 });
 
-const DELETE = encodeDeleteGroup({
-  group: 0,
-  routeEpoch: 1,
-  marks: [{ source: 's', position: ALL_SENDS_SO_FAR }],
-  actions: [
-    encodeSteps(
-      { ...HEAD, inner: progress({}), values: [{ ...VALUE, stored: new Uint8Array(0) }], source: 's' },
-      [],
-      0,
-    ),
-  ],
-});
+const deletion = (keepsIds: boolean) =>
+  encodeDeleteGroup({
+    keepsIds,
+    group: 0,
+    routeEpoch: 1,
+    marks: [{ source: 's', position: ALL_SENDS_SO_FAR }],
+    actions: [
+      encodeSteps(
+        { ...HEAD, inner: progress({}), values: [{ ...VALUE, stored: new Uint8Array(0) }], source: 's' },
+        [],
+        0,
+      ),
+    ],
+  });
 
 /** For each command, a log that ends with it. */
 export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
@@ -260,7 +262,8 @@ export const COMMAND_SAMPLES: Record<string, Uint8Array[]> = {
   stuck: [append(), STEPS, encodeStuck(1, 1)],
   lastingSleep: [...WITH_TIMER, STEPS, LASTING_SLEEP],
   lastingWake: [...WITH_TIMER, STEPS, LASTING_SLEEP, lastingWakeOf(LASTING_SLEEP, 4)],
-  deleteGroup: [...WITH_TIMER, STEPS, PAUSE, DELETE],
+  deleteGroup: [...WITH_TIMER, STEPS, PAUSE, deletion(false)],
+  deleteContents: [...WITH_ID, STEPS, PAUSE, deletion(true)],
   checkIds: [...WITH_ID, encodeCheckIds({ now: 9, halfBefore: 2, subscriptions: [1] })],
   expireIds: [...WITH_ID, encodeExpireIds({ now: 9, dueBefore: 2, overdueBefore: 0, subscriptions: [1] })],
   reviewMovedIds: [

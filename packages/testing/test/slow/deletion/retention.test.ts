@@ -1,7 +1,7 @@
 /** Retention removes deleted messages before anybody has passed them. */
 import { expect, it } from 'vitest';
 import * as library from '../../deletion/library.ts';
-import { setUp } from '../../deletion/scene.ts';
+import { LOSING, setUp } from '../../deletion/scene.ts';
 
 const BRIEF = { retention: '1m' };
 
@@ -9,7 +9,7 @@ it.each([
   ['a1 a2 a3', 0],
   ['a1 b1 a2 b2 a3', 2],
 ])('of %s, with a deleted, %i are lost', async (values, lost) => {
-  const { admin, broker, collect, send, totals } = await setUp(library, {}, BRIEF);
+  const { admin, broker, collect, send, totals } = await setUp(library, LOSING, BRIEF);
   await send(values);
   await admin.groups.delete('t', 'a');
   await broker.advance('5m');
@@ -50,7 +50,7 @@ it('counts each one once, in an old and a new subscription, and reports no gap',
 });
 
 it('lets a reader continue at a removed offset only if it misses nothing', async () => {
-  const { admin, broker, read, send } = await setUp(library, {}, BRIEF);
+  const { admin, broker, read, send } = await setUp(library, LOSING, BRIEF);
   await send('a1 b1 a2');
   await broker.advance('40s');
   await send('a3');

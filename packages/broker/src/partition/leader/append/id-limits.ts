@@ -1,7 +1,12 @@
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
-import { type GroupNumber, keyOfGroup } from '../../state/group-key.ts';
-import { type HeldIds, type HeldIdsOptions, heldIds, withSteps } from '../../state/ids/held-ids.ts';
-import { firstUnsettled } from '../../state/subscription-progress.ts';
+import type { GroupNumber } from '../../state/group-key.ts';
+import {
+  firstOutstanding,
+  type HeldIds,
+  type HeldIdsOptions,
+  heldIds,
+  withSteps,
+} from '../../state/ids/held-ids.ts';
 
 /** With the ids that no subscription holds any more, a count may reach this many times its limit. */
 const RELEASED_FACTOR = 2;
@@ -53,9 +58,10 @@ export class IdLimits {
 
   /** The message for a group that is full. */
   groupRefusal(group: GroupNumber): string {
-    const { ids, records } = this.#options.state;
+    const { state } = this.#options;
+    const { ids, records } = state;
     const [slowest] = withSteps(this.#options)
-      .map((progress) => ({ id: progress.id, next: firstUnsettled(progress, keyOfGroup(group)) }))
+      .map((progress) => ({ id: progress.id, next: firstOutstanding(state, progress, group) }))
       .filter(({ next }) => ids.prolongedOf(group) > 0 && next <= records.lastOffset(group))
       .sort((a, b) => a.next - b.next);
     const limit = this.groupIdsMax + this.#allowanceOf(group);

@@ -33,7 +33,9 @@ export function remainderOf(
   if (stay.lastOffset < state.lowWatermark && !inUse(group)) return 'nothing';
   const progress = subscription === null ? undefined : state.subscriptions.get(subscription.id);
   if (progress === undefined || progress.generation !== subscription?.generation) return 'unsettled';
-  return isSettledUpTo(progress, group, stay.lastOffset) ? 'settled' : 'unsettled';
+  // Nothing waits for deleted messages, although the scan may not have passed them.
+  const isDeleted = state.deleted.covers({ key: keyOfGroup(group), offset: stay.lastOffset });
+  return isSettledUpTo(progress, group, isDeleted ? -1 : stay.lastOffset) ? 'settled' : 'unsettled';
 }
 
 /** Answers `unsettled` for stays with replies, because no deletion finds an ended group's stays. */

@@ -113,7 +113,10 @@ const COMMIT_MILLISECONDS_MAX = 1_000;
 /** What administration needs. */
 export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
-    Pick<LeaderContext, 'acrossTerms' | 'catchUp' | 'config' | 'keepsRemovedCount' | 'memory' | 'settings'>,
+    Pick<
+      LeaderContext,
+      'acrossTerms' | 'catchUp' | 'config' | 'keepsDeletedIds' | 'keepsRemovedCount' | 'memory' | 'settings'
+    >,
     AwakeCountOptions,
     DamageDiscardOptions,
     StatePageOptions,

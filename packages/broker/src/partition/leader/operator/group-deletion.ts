@@ -10,6 +10,7 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
+import { succeeds } from '../term/refusals.ts';
 import { DeletedStanding } from './deleted-standing.ts';
 
 /** How long a deletion keeps sends away from its group while it waits for other work. */
@@ -18,7 +19,8 @@ const PAUSE_MILLISECONDS = 5;
 /** How often a deletion reads a group whose consumers keep changing its position. */
 const READS_MAX = 20;
 
-export interface GroupDeletionOptions extends Pick<LeaderContext, 'clock' | 'state' | 'term'> {
+export interface GroupDeletionOptions
+  extends Pick<LeaderContext, 'catchUp' | 'clock' | 'keepsDeletedIds' | 'state' | 'term'> {
   readonly appender: Pick<Appender, 'isClosing' | 'isQuiet' | 'whileClosed'>;
   readonly outboxes: Pick<Outboxes, 'sourcesToItself' | 'unreadable'>;
   readonly subscriptions: Pick<PartitionSubscriptions, 'dispatcher' | 'dispatchers' | 'dropDeleted'>;
@@ -121,7 +123,7 @@ export class GroupDeletion {
   }
 
   async #deleteWhenReady(group: GroupNumber, stay: StayToDelete, deadline: number): Promise<DeletedStay> {
-    const { clock, term } = this.#options;
+    const { catchUp, clock, keepsDeletedIds, term } = this.#options;
     const key = keyOfGroup(group);
     const standings = new Map<SubscriptionDispatcher, DeletedStanding>();
     const standingIn = (dispatcher: SubscriptionDispatcher): DeletedStanding => {
@@ -130,6 +132,9 @@ export class GroupDeletion {
       return standing;
     };
     const end = clock.now() + WAIT_MILLISECONDS_MAX;
+    // A node that is behind may have missed the end of the upgrade.
+    if (!keepsDeletedIds() && !(await succeeds(catchUp(Math.min(end, deadline)))))
+      throw new RefusalError('NOT_READY', "the partition's leader can't reach the meta shard; try again");
     for (let reads = 0; reads < READS_MAX && clock.now() < deadline; ) {
       if (this.#find(stay) !== group) throw moves();
       const dispatchers = this.#dispatchers();
@@ -183,14 +188,14 @@ export class GroupDeletion {
     standings: readonly DeletedStanding[],
     sources: readonly string[],
   ): Promise<DeletedStay> {
-    const { state, term } = this.#options;
+    const { keepsDeletedIds, state, term } = this.#options;
     const { routeEpoch, lastSequence } = state.records.status(group);
     const earlier = state.records.stays(group);
     const planned = standings.map((standing) => standing.plan(stay));
     const own = sources.map((source) => ({ source, position: ALL_SENDS_SO_FAR }));
     const marks = stay.isPresent ? [...stay.refused, ...own] : [];
     const actions = planned.map(({ command }) => command);
-    const command = encodeDeleteGroup({ group, routeEpoch, marks, actions });
+    const command = encodeDeleteGroup({ keepsIds: keepsDeletedIds(), group, routeEpoch, marks, actions });
     const whenApplied = committed((settle) => term.propose(command, settle));
     for (const action of planned) action.adopt();
     // If the command is not applied, the term ends, and these dispatchers with it.

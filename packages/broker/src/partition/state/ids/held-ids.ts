@@ -1,4 +1,5 @@
 import type { IdHolder } from '../../../contracts/partition.ts';
+import type { DeletedRecords } from '../deleted-records.ts';
 import { type GroupNumber, keyOfGroup } from '../group-key.ts';
 import type { PartitionContext } from '../partition-context.ts';
 import { firstUnsettled, type SubscriptionProgress } from '../subscription-progress.ts';
@@ -26,8 +27,7 @@ export function heldIds(options: HeldIdsOptions): HeldIds {
   const byAny = new Set<{ readonly group: GroupNumber }>();
   const holders = withSteps(options).flatMap((progress): IdHolder[] => {
     const held = samples.filter(
-      ({ group, offset }) =>
-        offset >= Math.max(state.lowWatermark, firstUnsettled(progress, keyOfGroup(group))),
+      ({ group, offset }) => offset >= Math.max(state.lowWatermark, firstOutstanding(state, progress, group)),
     );
     if (held.length === 0) return [];
     for (const sample of held) byAny.add(sample);
@@ -39,6 +39,19 @@ export function heldIds(options: HeldIdsOptions): HeldIds {
   const releasedGroups = new Set(samples.map(({ group }) => group));
   for (const { group } of byAny) releasedGroups.delete(group);
   return { count: scaled(byAny.size), holders: holders.sort((a, b) => b.count - a.count), releasedGroups };
+}
+
+/**
+ * The group's messages from this offset on may still get a step. A deleted message gets none,
+ * although it stays unsettled until the subscription's scan has passed it.
+ */
+export function firstOutstanding(
+  { deleted }: { readonly deleted: DeletedRecords },
+  progress: SubscriptionProgress,
+  group: GroupNumber,
+): number {
+  const key = keyOfGroup(group);
+  return Math.max(firstUnsettled(progress, key), deleted.endOf(key));
 }
 
 /** The subscriptions that have steps, or whose definition has not reached this node. */

@@ -9,8 +9,8 @@
 import { ByteReader } from '@seriatim/bytes';
 import { beginCommand } from '../command.ts';
 import type { CommandTarget } from '../command-target.ts';
-import { type GroupNumber, keyOfGroup } from '../group-key.ts';
-import { firstUnsettled } from '../subscription-progress.ts';
+import type { GroupNumber } from '../group-key.ts';
+import { firstOutstanding } from './held-ids.ts';
 import type { CheckTimes, IsUnsettled, ReviewTimes } from './id-table.ts';
 import { byteOfFlags, flagsOfByte } from './moved-ids.ts';
 
@@ -83,7 +83,7 @@ export function applyCheckIds(state: CommandTarget, command: IdCheck): void {
 function unsettledIn(state: CommandTarget, subscriptions: readonly number[]): IsUnsettled {
   const withSteps = subscriptions.flatMap((id) => state.subscriptions.get(id) ?? []);
   return (group, offset) => {
-    for (const progress of withSteps) if (offset >= firstUnsettled(progress, keyOfGroup(group))) return true;
+    for (const progress of withSteps) if (offset >= firstOutstanding(state, progress, group)) return true;
     return false;
   };
 }

@@ -50,7 +50,7 @@ export const isDue = (stamp: number, times: ReviewTimes): boolean =>
 export const isHalfOver = (stamp: number, times: CheckTimes): boolean =>
   stamp < times.halfBefore || isAhead(stamp, times);
 
-/** True if a subscription with steps has not settled this message. */
+/** True if a subscription with steps has not settled this message, and it is not deleted. */
 export type IsUnsettled = (group: GroupNumber, offset: number) => boolean;
 
 /**

@@ -82,8 +82,8 @@ it('begins again in a higher epoch, and ignores the pieces of the lower one', as
   expect([await carry(gap), counts(), await carry(gap, 3)]).toEqual([undefined, [6, 1], 3]);
 });
 
-it('brings no ids back to a deleted group with a late piece', async () => {
-  const topic = await hotGroup();
+it('brings no ids back to a deleted group with a late piece, at feature level 10', async () => {
+  const topic = await hotGroup({ keepsDeletedIds: () => false });
   const [gap] = await topic.install();
   await topic.move('a', 1);
   await topic.delete('a');

@@ -49,11 +49,13 @@ interface TopicOptions {
   readonly partitions?: number;
   readonly config?: Partial<PartitionConfig>;
   readonly settings?: Partial<TopicSettings>;
+  /** Default: true, as from feature level 11 on. */
+  readonly keepsDeletedIds?: () => boolean;
 }
 
 /** All groups begin in partition 0. A consumer gets their messages, and waits for `handle`. */
 export async function idTopic(options: TopicOptions = {}) {
-  const { partitions = 1, config = {}, settings = {} } = options;
+  const { partitions = 1, config = {}, settings = {}, keepsDeletedIds = () => true } = options;
   const routes = new Map<string, { partition: number; epoch: number }>();
   const routeOf = (group: string) => routes.get(group) ?? { partition: 0, epoch: 1 };
   const parts: Awaited<ReturnType<typeof withSteps>>[] = [];
@@ -61,6 +63,7 @@ export async function idTopic(options: TopicOptions = {}) {
   for (let partition = 0; partition < partitions; partition++) {
     const services = {
       partition,
+      keepsDeletedIds,
       movesOf: (other: number) => at(other).partition.administration,
       partitionOf: async (group: string) => routeOf(group).partition,
       routeEpochOf: (name: Uint8Array) => routeOf(Buffer.from(name).toString()).epoch,
@@ -132,9 +135,10 @@ export async function idTopic(options: TopicOptions = {}) {
       const leaving = groups.map((group) => ({ group, routeEpoch: routeOf(group).epoch }));
       return (await done(at().partition.administration.seal(leaving, deadline()))).groups;
     },
-    async delete(group: string): Promise<void> {
-      const { partition, epoch: routeEpoch } = routeOf(group);
-      const stay = { who: 'me', why: 'a test', group, routeEpoch, isPresent: true, refused: [] };
+    /** Deletes one stay: the present one, or `earlier`. */
+    async delete(group: string, earlier?: { partition: number; epoch: number }): Promise<void> {
+      const { partition, epoch: routeEpoch } = earlier ?? routeOf(group);
+      const stay = { who: 'me', why: 'a test', group, routeEpoch, isPresent: !earlier, refused: [] };
       await done(at(partition).partition.administration.deleteStay(stay, deadline()));
     },
   };
