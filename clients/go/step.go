@@ -76,8 +76,8 @@ func (s *Step[T, S, R]) ClearState() {
 	s.effects.State, s.effects.ClearsState = nil, true
 }
 
-// SetTimer sets or replaces a timer of the group. Count its At from the message's Timestamp, so
-// that a backlog gives the same result as live messages.
+// SetTimer sets or replaces a timer of the group. Its After counts from the Timestamp of the step's
+// last message, however late the handler runs.
 func (s *Step[T, S, R]) SetTimer(name string, timer Timer[T]) { s.setTimer(name, timer, false) }
 
 // SetSharedTimer is like [Step.SetTimer], but the topic's other subscriptions with steps also get

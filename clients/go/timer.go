@@ -22,7 +22,7 @@ const (
 // the past fires at once. One with neither field is refused, since its time is probably missing. So
 // use At for a computed time: a computed After can be 0.
 type Timer[T any] struct {
-	After   time.Duration // From when the broker accepts the timer; 1 ms to 3,660 days.
+	After   time.Duration // 1 ms to 3,660 days, from the send or from a step's message.
 	At      time.Time     // A time before September 2001 is refused as a mistake.
 	Value   T             // The message has up to 16 KiB; in a step, up to 2 KiB.
 	Key     []byte

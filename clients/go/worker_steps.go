@@ -27,9 +27,17 @@ func (c *stepChain) follow(task *pb.Task, effects *pb.Effects, effectsBytes int)
 	task.State = slices.Clone(c.state)
 	c.bytes += effectsBytes
 	isTimerNext := slices.ContainsFunc(effects.GetTimers(), func(change *pb.TimerChange) bool {
-		return change.GetAtMs() > 0 && change.GetAtMs() <= task.TimerHorizonMs
+		return !change.GetCancel() && earliestDue(task, change) <= task.TimerHorizonMs
 	})
 	return !isTimerNext && c.bytes < chainBytesMax && !hasOversizedPart(effects)
+}
+
+// earliestDue counts a delay from the task's first message.
+func earliestDue(task *pb.Task, change *pb.TimerChange) uint64 {
+	if change.GetAtMs() > 0 {
+		return change.GetAtMs()
+	}
+	return uint64(task.TimestampsMs[0]) + change.GetAfterMs()
 }
 
 // hasOversizedPart tells whether the node will fail the step for the size of one effect.

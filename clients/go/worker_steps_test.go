@@ -42,6 +42,7 @@ func TestEachStepAheadHasItsOwnResultUntilOneFails(t *testing.T) {
 }
 
 func TestAChainPassesTheStateOnAndKnowsWhenToStop(t *testing.T) {
+	large := &pb.Message{Value: make([]byte, 2048)}
 	for _, c := range []struct {
 		effects *pb.Effects
 		bytes   int
@@ -49,15 +50,18 @@ func TestAChainPassesTheStateOnAndKnowsWhenToStop(t *testing.T) {
 	}{
 		{nil, 0, "true 3"},
 		{&pb.Effects{ClearsState: true}, 0, "true 0"},
-		{&pb.Effects{Timers: []*pb.TimerChange{{AtMs: 11}, {AfterMs: 1}}}, 0, "true 3"},
+		{&pb.Effects{Timers: []*pb.TimerChange{{AtMs: 11}, {AfterMs: 7}, {Cancel: true}}}, 0, "true 3"},
+		{&pb.Effects{Timers: []*pb.TimerChange{{AfterMs: 6}}}, 0, "false 3"},
+		{&pb.Effects{Timers: []*pb.TimerChange{{}}}, 0, "false 3"},
 		{&pb.Effects{Timers: []*pb.TimerChange{{AtMs: 10}}}, 0, "false 3"},
 		{&pb.Effects{State: make([]byte, 65537)}, 0, "false 65537"},
 		{&pb.Effects{Replies: []*pb.Reply{{Value: make([]byte, 65536)}}}, 0, "true 3"},
 		{&pb.Effects{Replies: []*pb.Reply{{Value: make([]byte, 65537)}}}, 0, "false 3"},
-		{&pb.Effects{Timers: []*pb.TimerChange{{Message: &pb.Message{Value: make([]byte, 2048)}}}}, 0, "false 3"},
+		{&pb.Effects{Timers: []*pb.TimerChange{{AtMs: 11, Message: large}}}, 0, "false 3"},
 		{nil, chainBytesMax, "false 3"},
 	} {
-		chain, task := stepChain{state: []byte("old")}, &pb.Task{TimerHorizonMs: 10}
+		chain := stepChain{state: []byte("old")}
+		task := &pb.Task{TimestampsMs: []int64{4, 10}, TimerHorizonMs: 10}
 		mayFollow := chain.follow(task, c.effects, c.bytes)
 		equal(t, fmt.Sprint(mayFollow, len(task.State)), c.want)
 	}

@@ -10,7 +10,7 @@ export const Entry = z.discriminatedUnion('type', [
   z.object({ type: z.enum(['confirm', 'expire']), id }),
 ]);
 export const Account = z.object({ cents, open: z.array(Payment) });
-const DEADLINE = 15 * 60_000;
+const DEADLINE = '15m';
 const endpoints = (process.env['SERIATIM_ENDPOINTS'] ?? '127.0.0.1:7101').split(',');
 
 export async function openLedger(cluster = new Cluster({ endpoints })) {
@@ -19,13 +19,13 @@ export async function openLedger(cluster = new Cluster({ endpoints })) {
   await accounts.ensure({ retention: '30d' });
   await receipts.create();
   const emitsTo = ['accounts', 'receipts'];
-  await accounts.ensureSubscription('ledger', { steps: true, timersInOrder: true, emitsTo });
+  await accounts.ensureSubscription('ledger', { steps: true, emitsTo });
 
   /**
-   * @param {{ group: string, value: z.infer<typeof Entry>, timestamp: number }} message
+   * @param {{ group: string, value: z.infer<typeof Entry> }} message
    * @param {import('seriatim').TypedStep<z.infer<typeof Entry>, z.infer<typeof Account>>} step
    */
-  function book({ group, value, timestamp }, step) {
+  function book({ group, value }, step) {
     const account = step.state ?? { cents: 0, open: [] };
     if (value.type === 'credit') return step.set({ ...account, cents: account.cents + value.cents });
     const { type, id } = value;
@@ -36,7 +36,7 @@ export async function openLedger(cluster = new Cluster({ endpoints })) {
       if (account.cents < value.cents || account.open.length === 200) return receipt('declined');
       account.cents -= value.cents;
       account.open.push({ id, to: value.to, cents: value.cents });
-      step.setTimer(id, { at: timestamp + DEADLINE, value: { type: 'expire', id } });
+      step.setTimer(id, { after: DEADLINE, value: { type: 'expire', id } });
     } else {
       const payment = account.open.find((one) => one.id === id);
       if (!payment) return; // it is declined, expired or paid already

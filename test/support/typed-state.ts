@@ -17,7 +17,7 @@ export async function afterStep(
 ): Promise<string> {
   const message = { group: 'ann', sequence: 1, subscription: 'ledger', headers: [] };
   const state = encodeStoredState({ state: Buffer.from(stored), timers: [] });
-  const step = new OpenStep({ stored: state, canRefuse: false }, message as never, 1, {} as never);
+  const step = new OpenStep({ stored: state, canRefuse: false }, message as never, message as never);
   const output = fitting(await readValue(schema, stored), 'the stored state');
   await handler(new StepState(step, schema, warnings, output));
   return Buffer.from(step.sharedState).toString();

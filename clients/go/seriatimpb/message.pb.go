@@ -270,6 +270,8 @@ type TimerChange struct {
 	// 1 to 128 bytes of UTF-8.
 	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
 	// The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
+	// In a TaskResult, it counts from the time stamp of the step's last message. On a Consume stream,
+	// add that time stamp yourself, and send `at_ms`.
 	AfterMs uint64 `protobuf:"varint,3,opt,name=after_ms,json=afterMs,proto3" json:"after_ms,omitempty"`
 	// In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
 	// ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is

@@ -576,8 +576,8 @@ type Task struct {
 	CanPostponeWhole bool `protobuf:"varint,14,opt,name=can_postpone_whole,json=canPostponeWhole,proto3" json:"can_postpone_whole,omitempty"`
 	// True with `steps`. Only clients of 0.2.0 read it.
 	CanShareTimers bool `protobuf:"varint,15,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
-	// Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
-	// handled before the task's next message.
+	// Only in a task with steps ahead. A timer that is due by this time might have to be handled
+	// before the task's next message. For this check, count `after_ms` from the task's first message.
 	TimerHorizonMs uint64 `protobuf:"varint,16,opt,name=timer_horizon_ms,json=timerHorizonMs,proto3" json:"timer_horizon_ms,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -70,12 +70,13 @@ def test_sends_a_result_while_the_next_step_runs(node, client, start):
 @pytest.mark.parametrize(
     ("effects", "outcome"),
     [
-        (Effects(timers=[TimerChange(at_ms=11), TimerChange(after_ms=1)]), DONE),
+        (Effects(timers=[TimerChange(at_ms=11), TimerChange(after_ms=10), TimerChange(cancel=True)]), DONE),
+        (Effects(timers=[TimerChange(after_ms=9)]), NOT_STARTED),
         (Effects(timers=[TimerChange(at_ms=10)]), NOT_STARTED),
         (Effects(state=bytes(65_537)), NOT_STARTED),
         (Effects(replies=[Reply(value=bytes(65_536))]), DONE),
         (Effects(replies=[Reply(value=bytes(65_537))]), NOT_STARTED),
-        (Effects(timers=[TimerChange(message=Message(value=bytes(2_048)))]), NOT_STARTED),
+        (Effects(timers=[TimerChange(at_ms=11, message=Message(value=bytes(2_048)))]), NOT_STARTED),
         (Effects(emits=[Emit(message=Message(value=bytes(1 << 20)))]), NOT_STARTED),
     ],
 )

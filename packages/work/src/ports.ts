@@ -5,7 +5,6 @@ import type { SmallCalls, WorkOpen } from '@seriatim/protocol';
 /** Monotonic milliseconds and timers. */
 export interface NodeClock {
   now(): number;
-  wallTime(): number;
   after(milliseconds: number, run: () => void): () => void;
   soon(run: () => void): void;
 }

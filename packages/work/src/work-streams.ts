@@ -21,7 +21,6 @@ export class WorkStreams {
   constructor(clock: NodeClock, random: () => number) {
     this.#clock = {
       now: () => clock.now(),
-      wallTime: () => clock.wallTime(),
       schedule: (milliseconds, task) => clock.after(milliseconds, task),
       soon: (task) => clock.soon(task),
       random,

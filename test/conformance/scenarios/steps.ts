@@ -8,6 +8,7 @@ export const STEP_SCENARIOS: readonly PlainScenario[] = [
   { name: 'worker/killed-step', play: killedStep },
   { name: 'worker/failed-step', play: failedStep },
   { name: 'worker/step-timers', play: stepTimers },
+  { name: 'worker/late-step', play: lateStep },
   { name: 'worker/invalid-effects', play: invalidEffects },
   { name: 'worker/large-effects', play: largeEffects },
 ];
@@ -131,6 +132,34 @@ async function stepTimers(trial: Trial): Promise<void> {
   await untilState(trial, 'a', undefined);
   await untilTimers(trial, 'a', 'kept 2');
   await handlers.complete();
+}
+
+/** One payment is in time, and one is not. Both come first as a backlog, and then live. */
+async function lateStep(trial: Trial): Promise<void> {
+  const deadlines: Record<string, number> = { punctual: 86_400_000, overdue: 50 };
+  const [handlers, driver] = await Promise.all([Handlers.create(trial, { steps: true }), trial.driver()]);
+  handlers.rule = ({ group, groupState, messages: [message] }) => {
+    const afterMs = deadlines[group.split('-')[1] ?? ''] ?? 0;
+    const change = message?.value === 'placed' ? { afterMs, value: 'expired' } : { cancel: true as const };
+    return { ...DONE, state: `${groupState}${message?.value};`, timers: [{ name: 'unpaid', ...change }] };
+  };
+  const placeAndPay = async (when: string): Promise<void> => {
+    const groups = [`${when}-punctual`, `${when}-overdue`];
+    await handlers.send(groups, 1, { value: 'placed' });
+    const placedAt = Date.now();
+    await trial.until('the short deadline to pass', () => Date.now() > placedAt + 100);
+    await handlers.send(groups, 1, { value: 'paid' });
+  };
+  const expectStates = async (when: string): Promise<void> => {
+    await untilState(trial, `${when}-punctual`, 'placed;paid;');
+    await untilState(trial, `${when}-overdue`, 'placed;expired;paid;');
+  };
+  await placeAndPay('backlog');
+  handlers.work(driver, { steps: true });
+  await expectStates('backlog');
+  await placeAndPay('live');
+  await expectStates('live');
+  await handlers.endWorker();
 }
 
 async function largeEffects(trial: Trial): Promise<void> {

@@ -91,7 +91,7 @@ func OpenShop(ctx context.Context, client *seriatim.Client, paymentTime time.Dur
 	}
 	checkout := seriatim.NewSteps(customers, "checkout", seriatim.JSON[Customer](), seriatim.JSON[Reply]()).
 		KeepUnknownFields()
-	config := seriatim.SubscriptionConfig{TimersInOrder: true, EmitsTo: []string{customers.Name()}}
+	config := seriatim.SubscriptionConfig{EmitsTo: []string{customers.Name()}}
 	if err := checkout.Create(ctx, config); err != nil {
 		return nil, err
 	}
@@ -129,7 +129,7 @@ func (s *Shop) place(m *seriatim.Delivery[Event], step *checkoutStep) {
 	}
 	customer.Open = append(customer.Open, order)
 	step.SetTimer(timerOf(order), seriatim.Timer[Event]{
-		At:    m.Timestamp.Add(s.paymentTime),
+		After: s.paymentTime,
 		Value: Event{Type: "expire", Number: order.Number},
 	})
 	s.update(step, m.Group, customer, order, "placed")

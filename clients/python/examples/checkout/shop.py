@@ -92,7 +92,7 @@ class Shop:
         self.customers: Topic[Event] = client.topic("customers", Event)
         self.checkout = self.customers.subscription("checkout", state=Customer, reply=Reply)
         self.customers.create(retention=timedelta(days=30))
-        self.checkout.create(timers_in_order=True, emits_to=["customers"])
+        self.checkout.create(emits_to=["customers"])
 
     def worker(self) -> Worker:
         return self.checkout.worker(self.handle)
@@ -116,7 +116,7 @@ class Shop:
             return Refused(f"You have {OPEN_ORDERS_MAX} open orders. Pay one first.")
         order = Order(step.message.sequence, request.item, request.note, PRICE_CENTS[request.item])
         customer.open.append(order)
-        step.set_timer(f"order-{order.number}", Expire(order.number), at=step.message.timestamp + self._payment_time)
+        step.set_timer(f"order-{order.number}", Expire(order.number), after=self._payment_time)
         self._update(step, customer, order, "placed")
         return Accepted(order.number, "placed")
 

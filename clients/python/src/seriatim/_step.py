@@ -171,7 +171,8 @@ class Step(Delivery[V], Generic[V, S, R]):
     ) -> None:
         """Sets or replaces a timer, which sends `value` to this group. Give `after` or `at`.
 
-        With `shared`, other subscriptions with steps also get the message, and can cancel the
+        `after` counts from the `timestamp` of the step's last message, however late the handler
+        runs. With `shared`, other subscriptions with steps also get the message, and can cancel the
         timer.
         """
         timer = Timer(name, value, after=after, at=at, key=key, headers=headers)

@@ -97,7 +97,6 @@ export interface HandlerPoolOptions {
 /** Runs a handler for tasks: in parallel across groups, one after the other inside a group. */
 export class HandlerPool {
   readonly #intake: Intake;
-  readonly #clock: ClientClock;
   readonly #handler: HandlerPoolOptions['handler'];
   readonly #suspects: SuspectGate;
   readonly #watch: HandlerWatch;
@@ -122,7 +121,6 @@ export class HandlerPool {
     const { intake, clock, watch, suspects, handler, messagesPerTask, concurrency, onFailed } = options;
     this.#suspects = suspects;
     this.#intake = intake;
-    this.#clock = clock;
     this.#onFailed = onFailed;
     this.#handler = handler;
     this.#watch = watch;
@@ -300,9 +298,9 @@ export class HandlerPool {
     const { taskMessages } = this.#pace;
     lease.isAhead = task.length > taskMessages;
     if (steps !== null && lease.isAhead) {
-      group.step = new StepChain(task, taskMessages, steps, this.#clock, this.#acknowledge.bind(this, lease));
+      group.step = new StepChain(task, taskMessages, steps, this.#acknowledge.bind(this, lease));
     } else if (steps !== null) {
-      group.step = new OpenStep(steps, task[0], lastOf(task).sequence, this.#clock);
+      group.step = new OpenStep(steps, task[0], lastOf(task));
     }
     return processChannel.hasSubscribers ? this.#tracedCall(task, group.step) : this.#call(task, group.step);
   }

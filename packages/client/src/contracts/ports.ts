@@ -16,8 +16,6 @@ export interface ClientClock {
   readonly jumps?: boolean;
   /** Monotonic milliseconds. */
   now(): number;
-  /** Milliseconds since 1970. Without it, a step goes by the time stamp of its message. */
-  wallTime?(): number;
   /** At least 0, below 1. */
   random(): number;
   /**

@@ -19,7 +19,10 @@ import type { Duration } from './arguments.ts';
  */
 export interface Timer<Value = string | Uint8Array> extends Omit<MessageContent, 'value'> {
   readonly value: Value;
-  /** The time from when the broker accepts the timer; up to 3,660 days. Below 0, it counts as 0. */
+  /**
+   * Up to 3,660 days; below 0, it counts as 0. A producer's timer counts from when the broker
+   * accepts it, and a step's from the `timestamp` of its message.
+   */
   readonly after?: Duration | undefined;
   /** A Date, or milliseconds since 1970-01-01 UTC. A timer in the past fires at once. */
   readonly at?: Date | number | undefined;

@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import { DEFAULT_LIMITS } from '@seriatim/protocol';
 import { isPromise } from '../consumer/handler-pool.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
-import { invalidArgument } from '../contracts/arguments.ts';
+import { invalidArgument, object } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import { checkLimit } from '../contracts/timer-input.ts';
@@ -63,9 +63,12 @@ export class MethodEffects {
     this.#unsetTimers = [...this.#unsetTimers, name];
   }
 
-  setTimer(name: string, dueTime: () => unknown, method: CheckedMethod, input: unknown): void {
+  setTimer(name: string, time: unknown, method: CheckedMethod, input: unknown): void {
     this.#unsetTimers = this.#unsetTimers.filter((other) => other !== name);
-    this.#add(() => this.#step.setTimer(name, { at: dueTime(), value: this.#sendJson(method, input) }));
+    this.#add(() => {
+      const { after, at } = object(time, 'time');
+      this.#step.setTimer(name, { after, at, value: this.#sendJson(method, input) });
+    });
   }
 
   cancelTimer(name: string): void {

@@ -1,4 +1,4 @@
-import { accepting, fromDuration, invalidArgument, object } from '../contracts/arguments.ts';
+import { invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { type CheckedDefinition, type CheckedMethod, definitions } from './definition.ts';
 import type { MethodEffects } from './method-effects.ts';
@@ -6,8 +6,6 @@ import type { MethodEffects } from './method-effects.ts';
 type Sends = Record<string, (input?: unknown, options?: unknown) => void>;
 
 const NO_OPTIONS = 'a send or a timer takes only its input; self.timer gives a delay';
-
-const delay = accepting<number>('a duration', Number.isFinite);
 
 /** See `EntitySelf`, which has the types. */
 export class Self {
@@ -57,21 +55,13 @@ export class Self {
 
   timer(name: string, time: unknown): Sends {
     this.#effects.expectTimer(name);
-    const dueTime = (): unknown => this.#dueTime(time);
     return this.#sends(this.#definition, (method, input) =>
-      this.#effects.setTimer(name, dueTime, method, input),
+      this.#effects.setTimer(name, time, method, input),
     );
   }
 
   cancelTimer(name: string): void {
     this.#effects.cancelTimer(name);
-  }
-
-  #dueTime(time: unknown): unknown {
-    const { after, at } = object(time, 'time');
-    if ((after === undefined) === (at === undefined))
-      throw invalidArgument('time', 'a timer needs exactly one of "after" and "at"');
-    return at ?? this.timestamp + Math.max(0, delay(fromDuration(after, 'after'), 'after'));
   }
 
   #sends({ methods }: CheckedDefinition, send: (method: CheckedMethod, input: unknown) => void): Sends {

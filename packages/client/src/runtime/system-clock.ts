@@ -4,7 +4,6 @@ import type { ClientClock } from '../contracts/ports.ts';
 /** The time and random numbers of this process. */
 export const systemClock: ClientClock = {
   now: () => performance.now(),
-  wallTime: () => Date.now(),
   random: () => Math.random(),
   schedule: (milliseconds, task) => {
     const timer = setTimeout(task, Math.min(milliseconds, TIMER_MILLISECONDS_MAX));

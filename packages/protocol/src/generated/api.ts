@@ -2265,6 +2265,8 @@ export interface TimerChange {
   readonly name: string;
   /**
    * The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
+   * In a TaskResult, it counts from the time stamp of the step's last message. On a Consume stream,
+   * add that time stamp yourself, and send `at_ms`.
    */
   readonly afterMs: number;
   /**
@@ -4215,8 +4217,8 @@ export interface Task {
   /** True with `steps`. Only clients of 0.2.0 read it. */
   readonly canShareTimers: boolean;
   /**
-   * Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
-   * handled before the task's next message.
+   * Only in a task with steps ahead. A timer that is due by this time might have to be handled
+   * before the task's next message. For this check, count `after_ms` from the task's first message.
    */
   readonly timerHorizonMs?: number;
 }

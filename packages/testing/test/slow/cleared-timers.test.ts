@@ -85,11 +85,13 @@ describe.each(['awake', 'asleep'])('the timers of a group that is %s', (place) =
     expect([await listed(), await stored()]).toEqual([[0], ['created']]);
   });
 
-  it('come back with a replay, and fire once', async () => {
+  it('come back with a replay, and fire once at their first due time', async () => {
     const { broker, clear, listed, stored } = await setUp(place);
     await clear('earliest');
-    await broker.advance('9m');
+    await broker.advance('7m');
     expect([await listed(), await stored()]).toEqual([[2, 'near', 'far'], ['created']]);
+    await broker.advance('1m');
+    expect(await stored()).toEqual(['created', 'near']);
     await broker.advance('20m');
     expect(await stored()).toEqual(['created', 'near']);
   });

@@ -37,12 +37,12 @@ async function setUp(settings = {}, topic = {}) {
   };
 }
 
-const timeout: Handler = ({ value, timestamp }, step) => {
-  if (`${value}` === 'created') step.setTimer('unpaid', { at: timestamp + 60_000, value: 'expired' });
+const timeout: Handler = ({ value }, step) => {
+  if (`${value}` === 'created') step.setTimer('unpaid', { after: '1m', value: 'expired' });
 };
 
 it('keeps a timer that was due before a skipped or replaced message with its cancel', async () => {
-  const { admin, broker, send, work } = await setUp({ timersInOrder: true });
+  const { admin, broker, send, work } = await setUp();
   await send('created');
   await send('slow');
   await broker.advance('2m');
@@ -68,7 +68,7 @@ it.each([
   [0, 'HEAD_CHANGED'],
   [1, 'replaced'],
 ])('replaces a message behind a due timer only if timers are held: %d', async (holdTimers, expected) => {
-  const { admin, broker, send, work } = await setUp({ timersInOrder: true });
+  const { admin, broker, send, work } = await setUp();
   await admin.topics.alter('t', { holdTimers });
   await send('created');
   await send('slow');
@@ -89,6 +89,20 @@ it.each([
     { headSequence: 3 },
   );
   expect(await result.then(() => 'replaced').catch(({ code }) => code)).toBe(expected);
+});
+
+it("counts the delay of a replaced message's timer from the stored message", async () => {
+  const { admin, broker, send, work } = await setUp();
+  await send('wrong');
+  const { timestamp } = (await broker.messages('t'))[0] ?? expect.unreachable();
+  work((message, step) => {
+    if (`${message.value}` === 'wrong') throw new RejectMessage('no');
+    timeout(message, step);
+  });
+  await broker.advance('30s');
+  await admin.groups.resolve('t', 's', group, { type: 'replace', value: 'created' });
+  await broker.advance('1s');
+  expect((await admin.timers.list('t')).timers).toMatchObject([{ dueMs: timestamp + 60_000 }]);
 });
 
 describe('a shared timer', () => {
@@ -142,7 +156,7 @@ describe('a shared timer', () => {
   });
 
   it("leaves the other subscription's own timer of that name, and its time, alone", async () => {
-    const { broker, send, work } = await setUpTwo({ timersInOrder: true });
+    const { broker, send, work } = await setUpTwo();
     const start = broker.now;
     const minutes: number[] = [];
     await send('created');
@@ -159,8 +173,12 @@ describe('a shared timer', () => {
 });
 
 describe('one record', () => {
-  it.each([60, 1_200])('loses no timer of a backlog of %d, and parks nothing', async (count) => {
-    const { broker, producer, work } = await setUp();
+  it.each([
+    [60, false],
+    [1_200, false],
+    [1_200, true],
+  ])('loses no timer of a backlog of %d, and parks nothing; in order: %s', async (count, timersInOrder) => {
+    const { broker, producer, work } = await setUp({ timersInOrder });
     await producer.send(
       't',
       Array.from({ length: count }, (_, at) => ({ group, value: `${at}` })),
@@ -255,19 +273,22 @@ describe('one record', () => {
     expect((await admin.timers.list('t')).timers).toMatchObject([{ name: 'unpaid', subscription: 's' }]);
   });
 
-  it('gives a replay the timer at the place of the first run', async () => {
-    const { admin, broker, send, work } = await setUp();
-    const seen = work(({ value }, step) => {
-      if (`${value}` === 'created') step.setTimer('unpaid', { after: '1m', value: 'expired' });
-    });
-    await send('created');
-    await broker.advance('2m');
-    await send('paid');
-    await broker.drain();
-    await admin.groups.rewind('t', 's', group, 1, { state: 'clear' });
-    await broker.advance('5m');
-    expect(seen).toEqual(['created', 'expired', 'paid', 'created', 'expired', 'paid']);
-  });
+  it.each([false, true])(
+    'gives a replay the timer at its first place; in order: %s',
+    async (timersInOrder) => {
+      const { admin, broker, send, work } = await setUp({ timersInOrder });
+      const seen = work(({ value }, step) => {
+        if (`${value}` === 'created') step.setTimer('unpaid', { after: '1m', value: 'expired' });
+      });
+      await send('created');
+      await broker.advance('2m');
+      await send('paid');
+      await broker.drain();
+      await admin.groups.rewind('t', 's', group, 1, { state: 'clear' });
+      await broker.advance('5m');
+      expect(seen).toEqual(['created', 'expired', 'paid', 'created', 'expired', 'paid']);
+    },
+  );
 
   it.each(['rewind', 'reset'])('clears the timers with the state in a %s', async (call) => {
     const { admin, broker, send, work } = await setUp();
@@ -396,7 +417,7 @@ describe.each([false, true])('with timersInOrder: %s', (timersInOrder) => {
 describe('a timer ahead of its place', () => {
   /** A backlog whose payment has come too late. */
   async function latePayment(settings = {}) {
-    const setting = await setUp({ timersInOrder: true, ...settings });
+    const setting = await setUp(settings);
     await setting.send('created');
     await setting.broker.advance('2m');
     await setting.send('paid');
@@ -436,7 +457,7 @@ describe('a timer ahead of its place', () => {
   });
 
   it('does not overtake a held timer, which a skip would then hit in its place', async () => {
-    const { admin, broker, send, work } = await setUp({ timersInOrder: true });
+    const { admin, broker, send, work } = await setUp();
     await send('created');
     await broker.advance('1s');
     await send('slow');

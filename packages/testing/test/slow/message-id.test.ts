@@ -101,7 +101,8 @@ it('differs in another topic, and in a new topic of the same name', async () => 
 });
 
 it.each(['is deleted', 'ends'])('differs in a group that %s, and begins again', async (how) => {
-  const { admin, broker, send, stored } = await setUp({}, { retention: '1m' });
+  const { admin, broker, send, stored, work } = await setUp({}, { retention: '1m' });
+  work();
   await send('x');
   const before = await stored();
   await (how === 'ends' ? broker.advance('3d') : admin.groups.delete('t', group));

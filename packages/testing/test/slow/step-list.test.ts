@@ -265,6 +265,7 @@ describe('the steps of a group', () => {
     await admin.subscriptions.create({ topic: 'mail', name: 'keep' });
     const { partition } = await producer.send('mail', { group: 'paused', value: '' });
     await admin.subscriptions.pause('mail', 'keep', { group: 'paused' });
+    void broker.cluster.consumer({ topic: 'mail', subscription: 'keep' }).run(() => {});
     await producer.send('mail', { group: 'm', value: 'older' });
     await admin.routes.move('mail', ['m'], partition);
     await producer.send('mail', { group: 'm', value: 'older' });

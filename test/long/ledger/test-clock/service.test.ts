@@ -170,7 +170,7 @@ describe('AdvanceClock', () => {
   });
 
   it('fires chains of timers in order, each at its due time, also for groups that sleep', async () => {
-    await create({ steps: true, timersInOrder: true }, { partitions: 2, groupTtl: '1h' });
+    await create({ steps: true }, { partitions: 2, groupTtl: '1h' });
     const periods: Record<string, number> = { a: 5 * DAY, b: 7 * DAY };
     const seen: [group: string, time: number][] = [];
     await work(({ group, timestampsMs: [time = 0] }) => {
@@ -192,11 +192,12 @@ describe('AdvanceClock', () => {
   });
 
   it('stands still while a handler runs, so that relative timers do not drift', async () => {
-    await create({ steps: true });
+    await create();
     const times: number[] = [];
-    void cluster.consumer({ topic: 'jobs', subscription: 'run', steps: true }).run(({ timestamp }, step) => {
+    // A step's own timer would not show a drift: it counts from its message.
+    void cluster.consumer({ topic: 'jobs', subscription: 'run' }).run(async ({ timestamp }) => {
+      await cluster.producer().schedule('jobs', { group: 'a', name: 'next', after: '1h', value: 'v' });
       times.push(timestamp);
-      step.setTimer('next', { after: '1h', value: 'v' });
     });
     await send('a');
     await expect.poll(() => times).toHaveLength(1);

@@ -152,7 +152,10 @@ class TimerChange(google.protobuf.message.Message):
     name: builtins.str
     """1 to 128 bytes of UTF-8."""
     after_ms: builtins.int
-    """The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days."""
+    """The timer is due this many milliseconds after the leader has accepted it; at most 3,660 days.
+    In a TaskResult, it counts from the time stamp of the step's last message. On a Consume stream,
+    add that time stamp yourself, and send `at_ms`.
+    """
     at_ms: builtins.int
     """In place of `after_ms`: the due time, milliseconds since 1970-01-01 UTC, at most 3,660 days
     ahead. A timer in the past fires at once. A value below 10^12 looks like seconds, and is

@@ -343,8 +343,8 @@ class Task(google.protobuf.message.Message):
     can_share_timers: builtins.bool
     """True with `steps`. Only clients of 0.2.0 read it."""
     timer_horizon_ms: builtins.int
-    """Only in a task with steps ahead. A timer with an `at_ms` from 1 to this time might have to be
-    handled before the task's next message.
+    """Only in a task with steps ahead. A timer that is due by this time might have to be handled
+    before the task's next message. For this check, count `after_ms` from the task's first message.
     """
     @property
     def messages(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[seriatim.v1.message_pb2.Message]:

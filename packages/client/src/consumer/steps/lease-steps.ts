@@ -9,7 +9,10 @@ export interface FinishedStep extends Step {
   readonly attempt: number;
   /** At least its size in a request. */
   readonly bytes: number;
-  /** The earliest due time of the timers that it has set, even of those that it has cancelled. */
+  /**
+   * The earliest due time of the timers that it has set, even of those that it has cancelled. Here
+   * `after` counts from its first message.
+   */
   readonly firstDue: number;
 }
 

@@ -16,6 +16,7 @@ import {
   STEP_SENDS_MAX,
   STEP_TIMER_BYTES_MAX,
   type StoredTimer,
+  TIMER_AT_MIN,
   TIMER_HEADERS_MAX,
   type TimerChange,
 } from '@seriatim/protocol';
@@ -28,7 +29,6 @@ import {
   readMessage,
   valueContent,
 } from '../../contracts/message-input.ts';
-import type { ClientClock } from '../../contracts/ports.ts';
 import { checkLimit, readNamedTimer, type TimerInput, timerName } from '../../contracts/timer-input.ts';
 import { plainName } from '../consumer-config.ts';
 import type { DeliveredMessage } from '../delivery.ts';
@@ -48,9 +48,9 @@ export type StepStart = Pick<LeaseSteps, 'stored' | 'canRefuse'>;
 
 /** Collects the effects of a handler that runs. */
 export class OpenStep implements Step {
-  readonly #clock: ClientClock;
   readonly #first: DeliveredMessage;
   readonly #lastSequence: number;
+  readonly #lastTimestamp: number;
   readonly #checksum: number;
   #state: Uint8Array;
   /** The handler's copy of the state. */
@@ -70,16 +70,11 @@ export class OpenStep implements Step {
   #traced: TracedMessages | null = null;
   #hasEnded = false;
 
-  constructor(
-    { stored, canRefuse }: StepStart,
-    first: DeliveredMessage,
-    lastSequence: number,
-    clock: ClientClock,
-  ) {
+  constructor({ stored, canRefuse }: StepStart, first: DeliveredMessage, last: DeliveredMessage) {
     const { state, timers } = decodeStoredState(stored);
-    this.#clock = clock;
     this.#first = first;
-    this.#lastSequence = lastSequence;
+    this.#lastSequence = last.sequence;
+    this.#lastTimestamp = last.timestamp;
     this.#checksum = stored.length === 0 ? 0 : crc32(stored);
     this.#state = state;
     this.#listed = timers;
@@ -166,9 +161,9 @@ export class OpenStep implements Step {
     const message = this.#encode(content, timestampField, room, TIMER_HEADERS_MAX);
     checkLimit('MESSAGE_TOO_LARGE', message.length, "bytes in a step's timer", STEP_TIMER_BYTES_MAX);
     this.#checkRoom(name, message);
-    this.#changeTimer(input, message);
-    const now = Math.max(Math.ceil(this.#clock.wallTime?.() ?? 0), this.#first.timestamp);
-    this.#firstDue = Math.min(this.#firstDue, input.atMs ?? now + (input.afterMs ?? 0));
+    this.#changeTimer(this.#withDueTime(input), message);
+    // Any of the step's messages can be the one that has set the timer.
+    this.#firstDue = Math.min(this.#firstDue, input.atMs ?? this.#first.timestamp + (input.afterMs ?? 0));
   }
 
   cancelTimer(name: string): void {
@@ -288,6 +283,14 @@ export class OpenStep implements Step {
     checkLimit('TOO_MANY_TIMERS', sizes.length, 'new timers in one step', GROUP_TIMERS_MAX);
     const bytes = sizes.reduce((sum, size) => sum + size, 0);
     checkLimit('TOO_MANY_TIMERS', bytes, 'bytes of new timers in one step', GROUP_TIMER_BYTES_MAX);
+  }
+
+  /** Counts `after` from the last message, so that the timer is early for none of them. */
+  #withDueTime(input: TimerInput): TimerInput {
+    if (input.afterMs === undefined) return input;
+    const atMs = this.#lastTimestamp + input.afterMs;
+    // Only an unset clock gives a time that the broker would refuse. The broker then counts itself.
+    return atMs < TIMER_AT_MIN ? input : { ...input, afterMs: 0, atMs };
   }
 
   /** Only the last change of each name is sent. */

@@ -1,5 +1,4 @@
 import { TIMER_KEEPING_IN_ORDER } from '@seriatim/protocol';
-import type { ClientClock } from '../../contracts/ports.ts';
 import type { DeliveredMessage } from '../delivery.ts';
 import type { Task } from '../task.ts';
 import type { FinishedStep, LeaseSteps } from './lease-steps.ts';
@@ -24,25 +23,17 @@ export class StepChain {
   readonly #steps: LeaseSteps;
   /** What the worker was told. It holds for the whole task, whatever later deliveries say. */
   readonly #start: StepStart & Pick<LeaseSteps, 'timerKeeping'>;
-  readonly #clock: ClientClock;
   readonly #acknowledge: Acknowledge;
   /** The index of the open step's first message. */
   #from = 0;
   #bytes = 0;
 
-  constructor(
-    task: Task,
-    stepMessages: number,
-    steps: LeaseSteps,
-    clock: ClientClock,
-    acknowledge: Acknowledge,
-  ) {
+  constructor(task: Task, stepMessages: number, steps: LeaseSteps, acknowledge: Acknowledge) {
     const { stored, timerKeeping, canRefuse } = steps;
     this.#task = task;
     this.#stepMessages = stepMessages;
     this.#steps = steps;
     this.#start = { stored, timerKeeping, canRefuse };
-    this.#clock = clock;
     this.#acknowledge = acknowledge;
     this.step = this.#open();
   }
@@ -88,6 +79,6 @@ export class StepChain {
 
   #open(): OpenStep {
     const start = { ...this.#start, stored: this.#steps.stored };
-    return new OpenStep(start, this.first, this.#last.sequence, this.#clock);
+    return new OpenStep(start, this.first, this.#last);
   }
 }

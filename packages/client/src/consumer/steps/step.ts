@@ -43,6 +43,9 @@ export interface Step {
    * Sets or replaces a timer of this group and subscription, with up to 2 KiB. A group can have 256
    * pending timers. Beyond that, it waits until one has fired.
    *
+   * `after` counts from the `timestamp` of the step's message, however late the handler runs. With
+   * several messages, it counts from the last one; use `at` to count from another.
+   *
    * The name can have 128 bytes, and the message 61 headers. One step can set 256 timers, with
    * 128 KiB together.
    */
@@ -88,9 +91,9 @@ export interface RunsSteps<Message = ConsumedMessage, Effects = Step> {
   /**
    * Each task is one step. The message of a timer that a step has set comes alone.
    *
-   * If the step fails, its messages come again at once, one by one. With
-   * `timersInOrder`, they also do if the step sets a timer that is due at or before the `timestamp`
-   * of its last message. A {@link Postpone} lets all of them wait.
+   * If the step fails, its messages come again at once, one by one. With `timersInOrder`, they also
+   * do if the step sets a timer that could be due between them: its `at` is not later than the last
+   * `timestamp`, or they span its `after`. A {@link Postpone} lets all of them wait.
    */
   run<Handler extends (messages: [Message, ...Message[]], step: Effects) => unknown>(
     handler: Handler,

@@ -24,6 +24,7 @@ import type { ConsumeListener } from '../../../src/contracts/ports.ts';
 import { setUp } from '../consumer-setup.ts';
 
 type Response = Parameters<typeof encodeConsumeResponse>[0];
+export const TIMESTAMP = 1_700_000_000_000;
 export const LEASE = { group: 'g', tokenEpoch: 1, tokenCounter: 1 };
 
 /** A leader that records requests, and sends only what the test says. */
@@ -34,7 +35,10 @@ export function setUpSteps(fake = setUp(1)) {
   let stream: ConsumeListener | undefined;
   let sequence = 1;
   /** Further fields of each delivery. */
-  const delivery: { canRefuse?: boolean; timerKeeping: number } = { timerKeeping: TIMER_KEEPING_BROKER };
+  const delivery: { canRefuse?: boolean; timerKeeping: number; runTimestampsMs: number[] } = {
+    timerKeeping: TIMER_KEEPING_BROKER,
+    runTimestampsMs: [TIMESTAMP],
+  };
   const say = (response: Response, body: Buffer[] = []) =>
     stream?.response(encodeConsumeResponse(response, body));
   transport.consume = (_address, listener) => {

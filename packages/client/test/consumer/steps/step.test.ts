@@ -3,7 +3,7 @@ import { crc32 } from 'node:zlib';
 import { CONSUME_EVENT_KIND_LEASE_LOST, GROUP_TIMERS_MAX, RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { type ConsumedMessage, Postpone, RejectMessage, type Step } from '../../../src/index.ts';
-import { fired, LEASE, sentBy, setUpSteps, stateOf, stored } from './step-setup.ts';
+import { fired, LEASE, sentBy, setUpSteps, stateOf, stored, TIMESTAMP } from './step-setup.ts';
 
 const append = ({ value }: ConsumedMessage, step: Step): void => step.set(`${step.state ?? ''}${value}`);
 const LOST = { kind: CONSUME_EVENT_KIND_LEASE_LOST, ...LEASE, code: 'LEASE_EXPIRED' };
@@ -146,10 +146,21 @@ it('makes one step of a task, and sends the last change of each timer', async ()
     {
       firstSequence: 1,
       listsNoTimers: true,
-      effects: { clearsState: true, timers: [{ name: 'a', afterMs: 1000 }] },
+      effects: { clearsState: true, timers: [{ name: 'a', afterMs: 0, atMs: TIMESTAMP + 1_000 }] },
     },
   ]);
   expect(steps().flatMap(sentBy)).toEqual([{ group: '', value: 'late', headers: [] }]);
+});
+
+it.each([
+  ['counts a delay from its message, whatever the clock shows', 2e12, { afterMs: 0, atMs: 2e12 + 1_000 }],
+  ['leaves a delay to the broker if an unset clock has stamped its message', 5, { afterMs: 1_000, atMs: 0 }],
+])('%s', async (_, timestamp, time) => {
+  const { consumer, deliver, delivery, steps } = setUpSteps();
+  delivery.runTimestampsMs = [timestamp];
+  void consumer().run((_message, step) => step.setTimer('a', TIMER));
+  await deliver(stored(), ['a']);
+  expect(steps()).toMatchObject([{ effects: { timers: [time] } }]);
 });
 
 it('reports the problem of a refused step as a failure', async () => {

@@ -15,11 +15,13 @@ final class StepChain {
   private static final int TIMER_BYTES_MAX = 2 << 10;
 
   private final long timerHorizonMs;
+  private final long firstTimestampMs;
   private ByteString state;
   private int bytes;
 
   StepChain(seriatim.proto.v1.Task wire) {
     this.timerHorizonMs = wire.getTimerHorizonMs();
+    this.firstTimestampMs = wire.getTimestampsMs(0);
     this.state = wire.getState();
   }
 
@@ -35,7 +37,9 @@ final class StepChain {
     }
     bytes += effects.getSerializedSize();
     for (TimerChange timer : effects.getTimersList()) {
-      if (timer.getAtMs() > 0 && timer.getAtMs() <= timerHorizonMs) {
+      long earliestDueMs =
+          timer.getAtMs() > 0 ? timer.getAtMs() : firstTimestampMs + timer.getAfterMs();
+      if (!timer.getCancel() && earliestDueMs <= timerHorizonMs) {
         return false;
       }
     }

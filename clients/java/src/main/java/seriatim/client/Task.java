@@ -234,15 +234,15 @@ public final class Task {
     emit(topic.name(), group, topic.message(value));
   }
 
-  /** Sets or replaces a timer, which appends its message to this group after the delay. */
+  /**
+   * Sets or replaces a timer, which appends its message to this group. The delay counts from the
+   * {@link StoredMessage#timestamp} of the task's last message, however late the handler runs.
+   */
   public void setTimer(String name, Duration delay, Message message) {
     recorded().addTimers(TimerChanges.after(name, delay, traces.ofTimer(message)));
   }
 
-  /**
-   * Sets or replaces a timer, which appends its message to this group at that time. Count the time
-   * from {@link StoredMessage#timestamp}, so that a backlog does not change the result.
-   */
+  /** Sets or replaces a timer, which appends its message to this group at that time. */
   public void setTimer(String name, Instant due, Message message) {
     recorded().addTimers(TimerChanges.at(name, due, traces.ofTimer(message)));
   }

@@ -65,11 +65,13 @@ class StepChainTest extends WithFakeNode {
   void keepsOrClearsTheStateAndKnowsWhenToStop() {
     var old = ByteString.copyFromUtf8("old");
     var chain = new StepChain(task(1, "g", 2).setState(old).setTimerHorizonMs(10).build());
-    assertTrue(chain.follow(timerAt(0)) && chain.follow(timerAt(11)));
+    assertTrue(chain.follow(timerAfter(10)) && chain.follow(timerAt(11)));
+    assertTrue(chain.follow(Effects.newBuilder().addTimers(TimerChanges.cancel("a")).build()));
     assertEquals(old, chain.state());
     assertTrue(chain.follow(Effects.newBuilder().setClearsState(true).build()));
     assertEquals(ByteString.EMPTY, chain.state());
     assertFalse(chain.follow(timerAt(10)));
+    assertFalse(chain.follow(timerAfter(9)));
     assertFalse(
         chain.follow(Effects.newBuilder().setState(ByteString.copyFrom(new byte[65_537])).build()));
   }
@@ -96,6 +98,10 @@ class StepChainTest extends WithFakeNode {
     }
     outbox.flush();
     assertEquals(List.of(1_024, 1), requests.stream().map(WorkRequest::getResultsCount).toList());
+  }
+
+  private static Effects timerAfter(long afterMs) {
+    return Effects.newBuilder().addTimers(TimerChange.newBuilder().setAfterMs(afterMs)).build();
   }
 
   private static Effects timerAt(long atMs) {

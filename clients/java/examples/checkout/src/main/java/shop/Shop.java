@@ -1,7 +1,6 @@
 package shop;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import seriatim.client.Producer;
@@ -41,10 +40,7 @@ final class Shop {
         .createSubscription(
             CUSTOMERS.name(),
             CHECKOUT,
-            new SubscriptionSettings()
-                .steps(true)
-                .timersInOrder(true)
-                .emitsTo(List.of(CUSTOMERS.name())));
+            new SubscriptionSettings().steps(true).emitsTo(List.of(CUSTOMERS.name())));
     producer = client.producer();
   }
 
@@ -83,8 +79,7 @@ final class Shop {
     }
     var order =
         new Order(task.message().sequence(), place.item(), place.note(), place.item().cents);
-    Instant due = task.message().timestamp().plus(paymentTime);
-    task.setTimer(timerOf(order), due, CUSTOMERS.message(new Event.Expire(order.number())));
+    task.setTimer(timerOf(order), paymentTime, CUSTOMERS.message(new Event.Expire(order.number())));
     update(task, customer.with(order), order, Order.Status.PLACED);
     return Answer.accepted(order.number(), Order.Status.PLACED);
   }
