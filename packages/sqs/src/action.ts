@@ -24,6 +24,8 @@ export interface ActionContext {
   readonly grants: readonly string[];
   /** Aborts when the client has gone. */
   readonly signal: AbortSignal;
+  /** If the action takes too long, the client gets the text that `reason` gives then. */
+  readonly explainDelay: (reason: () => string | undefined) => void;
 }
 
 /** Answers one action of the SQS API with the body of its response. */

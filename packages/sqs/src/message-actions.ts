@@ -99,6 +99,7 @@ async function send(queue: Queue, entries: readonly Fields[], context: ActionCon
     throw new SqsError('BatchRequestTooLong', `the batch has ${bytes} bytes (limit ${MESSAGE_BYTES_MAX})`);
   }
   const options = { signal: context.signal, reload: () => context.queues.reload(name) };
+  context.explainDelay(() => queue.writer.delayOf(messages));
   const stored = messages.length === 0 ? [] : await queue.writer.send(messages, options);
   return checked.map((one) => {
     if (one.status === 'rejected') return one;

@@ -111,10 +111,11 @@ export function attributeChanges(fields: Fields, strict = false): Partial<QueueA
 
 /** The settings of the subscription that follow from some attributes. */
 export function subscriptionChanges(attributes: Partial<QueueAttributes>): SubscriptionChanges {
-  const { VisibilityTimeout: seconds, RedrivePolicy: policy } = attributes;
+  const { VisibilityTimeout: seconds, RedrivePolicy: policy, MessageRetentionPeriod: period } = attributes;
   const { min, max } = SUBSCRIPTION_SETTINGS.leaseMs;
   return {
     lease: seconds === undefined ? undefined : Math.min(max, Math.max(min, Number(seconds) * 1000)),
     maxDeliveries: policy === undefined ? undefined : (redriveOf(policy)?.maxReceiveCount ?? DELIVERIES_MAX),
+    retainUnread: period === undefined ? undefined : false,
   };
 }

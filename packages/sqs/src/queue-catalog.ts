@@ -189,6 +189,8 @@ export class QueueCatalog {
   async change(queue: QueueDefinition, changes: Partial<QueueAttributes>): Promise<void> {
     const { name, topicId, attributes } = queue;
     await this.#check(name, attributes, changes);
+    // A subscription that stops waiting must not give up messages by the earlier retention.
+    await this.#retain(name, changes);
     const settings = subscriptionChanges(changes);
     if (Object.values(settings).some((value) => value !== undefined)) {
       // After its dead-letter topic was deleted, a subscription accepts no change unless it parks.
@@ -197,7 +199,6 @@ export class QueueCatalog {
       const poisonPolicy = movesTo === '' || ends ? 'park' : undefined;
       await this.#subscriptions.alter(name, SUBSCRIPTION, { ...settings, poisonPolicy }, ACTOR);
     }
-    await this.#retain(name, changes);
     await this.#store(topicId, { attributes: changes });
     await this.announce(name, changes);
   }

@@ -57,6 +57,13 @@ export class QueueWriter {
     throw new SqsError('ServiceUnavailable', 'other endpoints keep taking the queue over (outcome: unknown)');
   }
 
+  /** Says why these messages are not stored yet, if the cluster has no space for them. */
+  delayOf(messages: readonly OutgoingMessage[]): string | undefined {
+    const refusal = this.#sender?.refusalOf(messages);
+    // The sender keeps trying, so it may store them later.
+    return refusal && `${refusal.message} (${refusal.code}, outcome: unknown)`;
+  }
+
   close(): void {
     this.#closed = true;
     this.#sender?.close();

@@ -2,6 +2,7 @@ import {
   type Cluster,
   DEFAULT_PRODUCER_CONFIG,
   type OrderedProducer,
+  type RetryEvent,
   SeriatimError,
   type StoredMessage,
 } from '@seriatim/client';
@@ -21,6 +22,8 @@ import { hasCode, SqsError } from './sqs-error.ts';
 const PRODUCER_CONFIG = { timeout: 3_600_000 } as const;
 /** A fenced endpoint waits at most this long before it takes the queue back. */
 const TURN_MILLISECONDS_MAX = 2_000;
+/** These refusals last until somebody acts, so a request that gives up must name them. */
+const NO_SPACE_CODES: readonly string[] = ['BACKLOG_FULL', 'DISK_FULL'];
 /** A group that the sender has forgotten costs one more refused attempt. */
 export const REFUSING_GROUPS_MAX = 10_000;
 
@@ -43,6 +46,8 @@ export class Sender {
   readonly #unnamed: OrderedProducer;
   /** The one that was used longest ago is first. */
   readonly #refusingGroups = new Set<string>();
+  /** The refusal of each group whose oldest send waits for space. */
+  readonly #withoutSpace = new Map<string, RetryEvent>();
   #openingMilliseconds = 0;
   #activeAt = 0;
 
@@ -57,11 +62,16 @@ export class Sender {
     this.#window = resumes ? previous.#window : new DeduplicationWindow(() => cluster.clock.now(), idsMax);
     this.#named = cluster.producer({ producerName, ...PRODUCER_CONFIG });
     this.#unnamed = cluster.producer(PRODUCER_CONFIG);
-    // A producer goes on in a new cluster by itself, where the window and the guard are wrong.
-    for (const { events } of [this.#named, this.#unnamed])
+    for (const { events } of [this.#named, this.#unnamed]) {
+      // A producer goes on in a new cluster by itself, where the window and the guard are wrong.
       events.on('identity', () => {
         if (!this.follows(definition)) this.close();
       });
+      events.on('retry', (event) => {
+        if (NO_SPACE_CODES.includes(event.code)) this.#withoutSpace.set(event.group, event);
+        else this.#withoutSpace.delete(event.group);
+      });
+    }
     this.opened = this.#open(producerName, resumes ? previous.#pause() : 0);
   }
 
@@ -73,6 +83,11 @@ export class Sender {
 
   knows({ message, deduplicationId }: OutgoingMessage): boolean {
     return this.#window.has(this.#key(message.group, deduplicationId));
+  }
+
+  /** The refusal for which one of these messages waits, if the cluster has no space for it. */
+  refusalOf(messages: readonly OutgoingMessage[]): RetryEvent | undefined {
+    return messages.map(({ message }) => this.#withoutSpace.get(message.group)).find(Boolean);
   }
 
   /**
@@ -99,6 +114,7 @@ export class Sender {
       const producer = this.#refusingGroups.has(group) ? this.#unnamed : this.#named;
       if (producer === this.#unnamed) this.#noteRefusing(group);
       const receipt = await producer.send(this.#topic, message).catch((error: unknown) => {
+        this.#withoutSpace.delete(group);
         if (!(error instanceof SeriatimError)) throw error;
         if (error.outcome === 'unknown' || error.code === 'PRODUCER_FENCED') this.close(error);
         if (error.code === 'WRITER_UNKNOWN') this.#noteRefusing(group);
@@ -106,6 +122,7 @@ export class Sender {
         producer.resumeGroup(this.#topic, group);
         throw error;
       });
+      this.#withoutSpace.delete(group);
       this.#activeAt = this.#cluster.clock.now();
       const { partition, offset, routeEpoch } = receipt;
       if (routeEpoch !== undefined) return { partition, offset, routeEpoch };

@@ -5,6 +5,7 @@ import type { Message } from '@aws-sdk/client-sqs';
 import { encodeGroupField, messageSize } from '@seriatim/protocol';
 import { startSqsEndpoint } from '@seriatim/sqs';
 import { describe, expect, it } from 'vitest';
+import { DELIVERIES_MAX } from '../../../packages/sqs/src/queue-attributes.ts';
 import { TestBroker } from '../../../packages/testing/src/index.ts';
 import { bodies, sqsClient, TestQueue } from '../../support/sqs-client.ts';
 
@@ -106,6 +107,54 @@ it('confirms no retention that is not in force', () =>
     expect(Attributes).toMatchObject({ MessageRetentionPeriod: '3600' });
     const again = sqs.createQueue({ QueueName: name, Attributes: { MessageRetentionPeriod: '345600' } });
     await expect(again).rejects.toMatchObject({ name: 'QueueNameExists' });
+  }));
+
+it('gives up messages at MessageRetentionPeriod, also after a change', () =>
+  withScene(async ({ broker, queue }) => {
+    const { sqs, QueueUrl, name } = queue;
+    const { subscriptions } = broker.cluster.admin;
+    expect(await subscriptions.list(name)).toMatchObject([{ retainUnread: false }]);
+    await subscriptions.alter(name, 'sqs', { retainUnread: true });
+    await sqs.setQueueAttributes({ QueueUrl, Attributes: { VisibilityTimeout: '5' } });
+    expect(await subscriptions.list(name)).toMatchObject([{ retainUnread: true }]);
+    await sqs.setQueueAttributes({ QueueUrl, Attributes: { MessageRetentionPeriod: '60' } });
+    await queue.send('g', 'old');
+    await broker.advance('2m');
+    await queue.send('g', 'new');
+    expect(bodies(await queue.receive())).toEqual(['new']);
+  }));
+
+it('counts receives, and not the time of retries, also on a topic that became a queue', () =>
+  withScene(async ({ broker, queue: { sqs, QueueUrl, name } }) => {
+    const { subscriptions } = broker.cluster.admin;
+    const limits = async () =>
+      (await subscriptions.list(name)).map((one) => [one.maxDeliveries, one.retryForMilliseconds]);
+    expect(await limits()).toEqual([[DELIVERIES_MAX, undefined]]);
+    await subscriptions.delete(name, 'sqs');
+    await subscriptions.create({ topic: name, name: 'sqs' });
+    await sqs.setQueueAttributes({ QueueUrl, Attributes: { RedrivePolicy: '{"maxReceiveCount":2}' } });
+    expect(await limits()).toEqual([[2, undefined]]);
+  }));
+
+it('names the subscription that holds a queue back, and stores a repeated send once', () =>
+  withScene(async ({ broker, queue }) => {
+    const { topics } = broker.cluster.admin;
+    const large = { MessageBody: 'first'.padEnd(4_096), MessageDeduplicationId: 'first' };
+    await queue.sqs.sendMessage({ ...large, QueueUrl: queue.QueueUrl, MessageGroupId: 'g' });
+    await topics.alter(queue.name, { retentionBytes: 1_024 });
+    await broker.advance('20s');
+    await expect(queue.send('g', 'second')).rejects.toMatchObject({
+      name: 'ServiceUnavailable',
+      message: expect.stringMatching(
+        /^partition 0 of .* subscription "sqs".*\(BACKLOG_FULL, outcome: unknown\)$/,
+      ),
+    });
+    await topics.alter(queue.name, { retentionBytes: 0 });
+    await queue.send('g', 'second');
+    expect((await broker.messages(queue.name)).map(({ value }) => `${value}`.trim())).toEqual([
+      'first',
+      'second',
+    ]);
   }));
 
 it("derives message ids from an id of the queue's own cluster, in the way of earlier releases", () =>

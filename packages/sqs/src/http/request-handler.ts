@@ -79,10 +79,14 @@ export class RequestHandler {
       if (gone.signal.aborted && !request.complete) request.destroy();
     });
     let cancel = (): void => {};
+    let delayReason = (): string | undefined => undefined;
+    const explainDelay: ActionContext['explainDelay'] = (reason) => {
+      delayReason = reason;
+    };
     const late = new Promise<never>((_resolve, reject) => {
       cancel = this.#options.clock.schedule(ANSWER_MILLISECONDS_MAX, () => {
         const reason = request.complete
-          ? 'the cluster did not answer in time (outcome: unknown)'
+          ? (delayReason() ?? 'the cluster did not answer in time (outcome: unknown)')
           : 'the body of the request did not arrive in time';
         reject(new SqsError('ServiceUnavailable', reason));
         gone.abort();
@@ -94,7 +98,8 @@ export class RequestHandler {
     let outcome = 'OK';
     try {
       if (name === undefined) return await this.#answerOther(request, response);
-      const result = await Promise.race([late, this.#run(name, request, connection, gone.signal)]);
+      const running = this.#run(name, request, connection, { signal: gone.signal, explainDelay });
+      const result = await Promise.race([late, running]);
       this.#respond(response, 200, JSON.stringify(result));
     } catch (thrown) {
       const { type, code, status, message } = toSqsError(thrown);
@@ -131,7 +136,7 @@ export class RequestHandler {
     name: string,
     request: IncomingMessage,
     connection: Connection,
-    signal: AbortSignal,
+    waiting: Pick<ActionContext, 'signal' | 'explainDelay'>,
   ): Promise<object> {
     const { catalog, queues, limits, scheme, strict } = this.#options;
     if (this.keys === undefined) this.#requireLocal(request.headers.host);
@@ -166,7 +171,7 @@ export class RequestHandler {
       const origin = `${scheme}://${request.headers.host}`;
       const region = REGION.exec(request.headers.authorization ?? '')?.[1] ?? 'us-east-1';
       const traceHeader = request.headersDistinct['x-amzn-trace-id']?.[0];
-      const context = { askedAt: Date.now(), catalog, queues, origin, region, traceHeader, signal };
+      const context = { askedAt: Date.now(), catalog, queues, origin, region, traceHeader, ...waiting };
       const grants = await (key?.grants ?? allGrants)();
       const fields = parse(body);
       if (name === 'CreateQueue' || name === 'GetQueueUrl') authorize(grants, name, fields.text('QueueName'));
