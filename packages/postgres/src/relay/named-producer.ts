@@ -20,6 +20,7 @@ import {
 import { messageOf, type Row } from '../outbox/row-codec.ts';
 import { ageProbes } from './age-probe.ts';
 import { type Batch, keyOf, type Outcome, type Position } from './batch.ts';
+import { FullPartitions } from './full-partitions.ts';
 import { TermEnded } from './term-ended.ts';
 
 const QUESTION_MILLISECONDS = 5_000;
@@ -48,6 +49,7 @@ export class NamedProducer {
   readonly #remembered = new RecentMap<{ readonly position: Position; readonly until: number }>();
   /** Topics in which all partitions were asked to fence: an ended group can begin again in any. */
   readonly #fenced = new Set<string>();
+  readonly #full = new FullPartitions();
   #opening: { readonly topic: string; readonly opened: Promise<Opened> } | null = null;
 
   /** `signal` closes it. */
@@ -114,12 +116,12 @@ export class NamedProducer {
     const { topic, group } = batch;
     const { producer } = await this.#opened(topic);
     this.#requireCluster(before.clusterId);
-    if (
-      !pinSequence(producer, topic, { group, partition: before.partition, lastProducerSequence: before.own })
-    )
-      throw new TermEnded();
-    const messages = rows.map((row) => messageOf(row, batch));
-    const answer = await producer.sendMessageGroupBatch(topic, group, messages).catch(toSeriatimError);
+    const answer = await this.#full.attempt(topic, before.partition, () => {
+      const last = { group, partition: before.partition, lastProducerSequence: before.own };
+      if (!pinSequence(producer, topic, last)) throw new TermEnded();
+      const messages = rows.map((row) => messageOf(row, batch));
+      return producer.sendMessageGroupBatch(topic, group, messages).catch(toSeriatimError);
+    });
     if (answer instanceof SeriatimError) return this.#failed(producer, batch, before, rows, answer);
     const { partition, sequence } = answer.at(-1) as Receipt;
     const position = { ...before, partition, own: before.own + rows.length, all: sequence };
@@ -206,6 +208,7 @@ export class NamedProducer {
       producer.abort();
     };
     this.#signal.addEventListener('abort', abort);
+    producer.events.on('retry', (event) => this.#full.note(event));
     const opened = new Promise<Opened>((resolve) => {
       producer.events.once('identity', (identity) => {
         // In a new cluster, the producer takes a new epoch by itself. No mark covers that.

@@ -355,6 +355,34 @@ it('sends to the other partitions while one has no leader', async () => {
   expect(await nodes.storedMessages('orders')).toBe(60);
 });
 
+it('goes on beside a partition that a subscription holds back, and keeps its order', async () => {
+  const { broker, events, commit, relay, drained, values } = await newScene();
+  const { subscriptions, topics } = broker.cluster.admin;
+  await topics.create({ name: 'held', partitions: 1, retentionBytes: 1_024 });
+  await subscriptions.create({ topic: 'held', name: 'forgotten' });
+  await broker.cluster.producer().send('held', to('old', 'x'.repeat(4_096)));
+  await broker.advance('20s');
+  await commit(to('a', '1', '2'), 'held');
+  await commit(to('a', 'first'));
+  relay();
+  await drained(2);
+  // These are more bytes than a relay sends at a time.
+  for (let group = 0; group < 40; group++) await commit(to(`${group}`, 'x'.repeat(1_000_000)), 'held');
+  await commit(to('a', '3'), 'held');
+  await commit(to('a', 'second'));
+  await drained(43);
+  await eventually(async () => (await events.status()).stoppedGroups === 40);
+  const [stopped] = (await events.status()).stopped;
+  expect(stopped).toMatchObject({ code: 'BACKLOG_FULL', reason: expect.stringContaining('forgotten') });
+  await topics.alter('held', { retentionBytes: 0 });
+  await broker.advance('11s');
+  await drained();
+  expect([await values('a'), await values('a', 'held')]).toEqual([
+    ['first', 'second'],
+    ['1', '2', '3'],
+  ]);
+});
+
 it('outlasts lost connections and an onError that throws, and ends with its cluster', async () => {
   const { pool, broker, events, commit, drained, values } = await newScene();
   const lost = new Set<string>();
