@@ -24,6 +24,7 @@ export const SENDING_SCENARIOS: readonly PlainScenario[] = [
   { name: 'sending/cancel-results', play: cancelResults },
   { name: 'sending/named-producer', play: namedProducer },
   { name: 'sending/refused-run', play: refusedRun },
+  { name: 'sending/full-backlog', play: fullBacklog },
 ];
 
 export const storedValues = async (trial: Trial): Promise<string[]> =>
@@ -254,4 +255,44 @@ async function lateRetry(trial: Trial): Promise<void> {
   const answer = await sender.answer(sent);
   expectEqual('the end of the partition after a late retry', await end(), storedEnd);
   expectEqual('the outcome of a late retry', answer.ok ? 'success' : answer.outcome, 'unknown');
+}
+
+/** A partition that refuses for a long time stops no other topic, and halts no group. */
+async function fullBacklog(trial: Trial): Promise<void> {
+  const { topic, cluster } = trial;
+  const { subscriptions, topics } = cluster.admin;
+  const other = `${topic}-other`;
+  trial.onEnd(() => topics.delete(other));
+  await Promise.all([trial.createTopic(), topics.create({ name: other, partitions: 1 })]);
+  await subscriptions.create({ topic, name: 'forgotten' });
+  const [driver, hasty] = await Promise.all([
+    trial.driver(),
+    trial.client({ sendTimeoutMs: SHORT_TIMEOUT_MILLISECONDS }),
+  ]);
+  const sender = new Sender(trial, driver);
+  await sender.succeed([sender.send('old', ['unread'.padEnd(BUFFER_BYTES)])]);
+  await topics.alter(topic, { retentionBytes: 1_024 });
+  let tries = 0;
+  // A retry that is on its way at the deadline has an unknown outcome.
+  const refused = await trial.until('a send that is refused for certain', async () => {
+    const send = { op: 'send', topic, group: `hasty-${++tries}`, values: ['refused'] } as const;
+    const answer = await trial.answer('a send to a full partition', hasty.ask(send));
+    return !answer.ok && answer.code === 'BACKLOG_FULL' && answer.outcome === 'not-applied' && answer;
+  });
+  expectEqual(`the subscription is in "${refused.message}"`, refused.message?.includes('forgotten'), true);
+  const waiting = numbered('waiting', 3).map((value) => sender.send('a', [value]));
+  await trial.succeed(driver, { op: 'send', topic: other, group: 'a', values: ['other topic'] });
+  expectEqual('the sends that wait for space', sender.unanswered, waiting.length);
+  await topics.alter(topic, { retentionBytes: 0 });
+  await sender.succeed(waiting);
+  await trial.until('a later send of the refused group', async () => {
+    const send = { op: 'send', topic, group: `hasty-${tries}`, values: ['later'] } as const;
+    const answer = await trial.answer('a later send', hasty.ask(send));
+    return answer.ok;
+  });
+  const stored = await trial.stored();
+  const valuesOf = (name: string): string[] =>
+    stored.flatMap(({ group, value }) => (group === name ? value.toString() : []));
+  expectEqual('what is stored after the refusals', valuesOf('a'), numbered('waiting', 3));
+  expectEqual('the refused send is stored', valuesOf(`hasty-${tries}`).includes('refused'), false);
 }

@@ -66,7 +66,7 @@ export interface DiskSpace {
   takesBacklog(shard: ShardId): boolean;
   hasReserve(shard: ShardId): boolean;
   claimCopy(shard: ShardId, bytes: number): boolean;
-  majorityHasRoom(shard: ShardId): boolean;
+  isSpaceLow(shard: ShardId): boolean;
 }
 
 /** What a machine or a simulation can give to all partitions. */
@@ -218,7 +218,7 @@ export class NodePartitions implements LocalPartitions {
       drainers: this.#drainers,
       claimCopy: (bytes) => space.claimCopy(shard, bytes),
       sendsDeadLetters: (producerId) => this.#sendsDeadLetters(producerId),
-      isSpaceLow: () => !space.majorityHasRoom(shard),
+      isSpaceLow: () => space.isSpaceLow(shard),
       topic: wanted.topic.id,
       topicName: wanted.topic.name,
       definitions: state,

@@ -232,7 +232,7 @@ export class RaftCluster {
         takesBacklog: () => true,
         hasReserve: () => true,
         claimCopy: () => true,
-        majorityHasRoom: () => true,
+        isSpaceLow: () => false,
       },
       removeRoutes: async () => {},
       movesAt: (shard: ShardId) => new LeaderAdministration(ports).at(shard),

@@ -309,7 +309,9 @@ function throwIfAlike(errors: readonly OpenError[], runs: RequestRuns): void {
   const namesRun = runs.count > 1 && runs.count <= NAMED_AMONG_RUNS_MAX && first.notApplied;
   const firstReceipt = (runs.count === 1 || namesRun ? first.firstReceipt : null) ?? undefined;
   const others = errors.length === 1 ? '' : ` (and ${errors.length - 1} more errors)`;
-  const where = first.partition === NO_PARTITION ? '' : `partition ${first.partition}: `;
+  // The text of BACKLOG_FULL names its partition.
+  const where =
+    first.partition === NO_PARTITION || first.code === 'BACKLOG_FULL' ? '' : `partition ${first.partition}: `;
   throw new RefusalError(first.code, `${where}${first.message}${others}`, {
     outcome: first.notApplied ? 'not-applied' : 'unknown',
     leaderAddress: first.leaderAddress === '' ? undefined : first.leaderAddress,

@@ -127,22 +127,6 @@ export class FullDiskWatch {
     return Math.min(this.#options.diskLevel(), this.#short.get(shard) ?? DISK_LEVELS.producers);
   }
 
-  /**
-   * False if so many replicas of a partition that is led here lack room that the others are no
-   * majority. A node that is down counts as one with room, because it may be back soon.
-   */
-  majorityHasRoom(shard: ShardId): boolean {
-    const { host, locate, store } = this.#options;
-    const status = host.get(shard)?.status();
-    if (status === undefined) return true;
-    const hasRoom = (voter: ReplicaId): boolean => {
-      if (voter === status.replica) return store.status() === 'ok';
-      const node = locate(shard, voter);
-      return node === undefined || (this.#lowNodes.get(node) ?? DISK_LEVELS.all) >= DISK_LEVELS.producers;
-    };
-    return quorumValue(status.configuration, (voter) => Number(hasRoom(voter))) > 0;
-  }
-
   /** Takes one step for each shard. */
   *#walk(): Generator<void, void> {
     this.#isWalking = true;

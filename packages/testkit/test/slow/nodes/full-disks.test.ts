@@ -2,7 +2,6 @@
 import type { OpenPartition } from '@seriatim/broker/internal';
 import { OrderedProducer, type SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
-import { requestFromJson } from '@seriatim/protocol';
 import { expect, test } from 'vitest';
 import { onThreeNodes } from '../../support/node-scenario.ts';
 
@@ -118,24 +117,38 @@ test('one short replica refuses nothing until another one is down', () =>
     expect(await send(60)).toBe('DISK_FULL');
   }));
 
-test('waiting messages yield to a majority of short replicas, but not to a node that is down', () =>
-  simulate(async ({ leaveFree, replicaOn, retain, send, simulation, world }) => {
-    const [two, three] = [2, 3] as [NodeId, NodeId];
-    const request = requestFromJson('CreateSubscription', '{"topic":"big","name":"s"}');
-    await world.call(({ answer }, end) => answer('CreateSubscription', request as never, end));
-    const pause = requestFromJson('PauseSubscription', '{"topic":"big","name":"s"}');
-    await world.call(({ answer }, end) => answer('PauseSubscription', pause as never, end));
-    // Retention gives up nothing for less than 1 MiB.
+test.each([1, 2, 3])('a subscription holds its topic back before the disk of node %d is full', (small) =>
+  simulate(async ({ connect, leaveFree, replicaOn, retain, send, statuses, world }) => {
+    const cluster = connect();
+    const { subscriptions, topics } = cluster.admin;
+    await topics.create({ name: 'other', partitions: 1, replicas: 3 });
+    await subscriptions.create({ topic: 'big', name: 's' });
+    await retain({ retentionMs: 1_000 });
+    leaveFree(small, 4_700 * KIB);
+    expect(await send(100)).toBeNull();
+    expect(await send(200)).toBe('BACKLOG_FULL');
+    await cluster.producer().send('other', { group: 'g', value: '' });
+    expect(statuses()).toEqual(['ok', 'ok', 'ok']);
+    await subscriptions.delete('big', 's');
+    expect(await send(1)).toBeNull();
+    await world.scheduler.sleep(25_000);
+    expect(replicaOn(small as NodeId).lowWatermark).toBeGreaterThan(100);
+  }),
+);
+
+test('full disks remove nothing that a subscription has not settled', () =>
+  simulate(async ({ connect, leaveFree, replicaOn, retain, send, world }) => {
+    await connect().admin.subscriptions.create({ topic: 'big', name: 's' });
     await send(300);
     await retain({ retentionMs: 1_000 });
-    leaveFree(1, 1_500 * KIB);
-    await world.scheduler.sleep(5_000);
-    world.kill(two);
-    await world.scheduler.sleep(30_000);
-    expect([await send(1), replicaOn(three).lowWatermark]).toEqual(['DISK_FULL', 0]);
-    leaveFree(two, 1_500 * KIB);
-    simulation.start(two);
-    await simulation.until('retention removes', () => replicaOn(three).lowWatermark > 0);
+    for (const node of NODES) leaveFree(node, 1_500 * KIB);
+    await world.scheduler.sleep(60_000);
+    expect([await send(1), ...NODES.map((node) => replicaOn(node).lowWatermark)]).toEqual([
+      'DISK_FULL',
+      0,
+      0,
+      0,
+    ]);
   }));
 
 test.each(['a shorter retention', 'a deletion'])('nodes below the lower limit start, and take %s', (cure) =>

@@ -13,7 +13,7 @@ import type { LeaderContext } from '../term/leader-context.ts';
 import type { OpenAnswers } from '../term/open-answers.ts';
 import { NOT_LEADER, type Term } from '../term/term.ts';
 import { EntryCompressor } from './entry-compressor.ts';
-import { EntryPlanner, type GroupChange, type PlannedEntry } from './entry-planner.ts';
+import { type BacklogRefusal, EntryPlanner, type GroupChange, type PlannedEntry } from './entry-planner.ts';
 import {
   appendRefusal,
   OUTCOME_CONFIRMED,
@@ -33,6 +33,7 @@ export interface AppenderOptions
     | 'config'
     | 'definitions'
     | 'diskHasRoom'
+    | 'hasExpiryLevel'
     | 'isNamedProducer'
     | 'memory'
     | 'sendsDeadLetters'
@@ -327,9 +328,11 @@ export class Appender {
     return true;
   }
 
-  #backlogRefusal(batch: AppendBatch): string | null {
-    const refusal = this.#options.backlog.refusal(this.#flightBytes);
-    return refusal !== null && isFromProducer(this.#options, batch) ? refusal : null;
+  #backlogRefusal(batch: AppendBatch): BacklogRefusal | null {
+    const message = this.#options.backlog.refusal(this.#flightBytes);
+    if (message === null || !isFromProducer(this.#options, batch)) return null;
+    // A node of 0.2.0 would forward the new code as INTERNAL, and producers would halt the group.
+    return { code: this.#options.hasExpiryLevel() ? 'BACKLOG_FULL' : 'DISK_FULL', message };
   }
 
   /** An append command in the form that the log gets. */

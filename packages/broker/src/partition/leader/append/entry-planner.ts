@@ -28,6 +28,12 @@ import {
   VERDICT_TAKE,
 } from './run-checker.ts';
 
+/** Why a partition that a subscription holds back takes no new run. */
+export interface BacklogRefusal {
+  readonly code: 'BACKLOG_FULL' | 'DISK_FULL';
+  readonly message: string;
+}
+
 /**
  * What an entry added to the planner's overlay. It is removed when the entry's outcome is known.
  */
@@ -270,10 +276,10 @@ export class EntryPlanner {
   }
 
   /**
-   * Adds a batch to the entry; what becomes of each run is noted in `pending`. With the text
+   * Adds a batch to the entry; what becomes of each run is noted in `pending`. With
    * `backlogFull`, it refuses each new run. A run that is stored already still gets its receipt.
    */
-  plan(pending: PendingBatch, backlogFull: string | null = null): void {
+  plan(pending: PendingBatch, backlogFull: BacklogRefusal | null = null): void {
     const batch = pending.batch;
     const checker = this.#checker;
     pending.begin(this.#timestamp);
@@ -292,7 +298,7 @@ export class EntryPlanner {
       if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
         verdict = checker.checkMark(batch, batch.forwarded, run);
       if (verdict === VERDICT_TAKE && backlogFull !== null)
-        verdict = checker.refuse('BACKLOG_FULL', backlogFull);
+        verdict = checker.refuse(backlogFull.code, backlogFull.message);
       if (verdict === VERDICT_TAKE && idComplaint !== null && bringsIds(batch, run))
         verdict = checker.refuse('OVERLOADED', idComplaint);
       if (verdict === VERDICT_TAKE && timers !== null)
