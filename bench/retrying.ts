@@ -55,7 +55,7 @@ async function withSide(use: (side: Side) => Promise<void>): Promise<void> {
   const { cluster } = nodes;
   try {
     await cluster.admin.topics.create({ name: topic });
-    await cluster.admin.subscriptions.create({ topic, name: subscription, retryFor: '3d' });
+    await cluster.admin.subscriptions.create({ topic, name: subscription });
     const producer = cluster.producer({ timeout: '2m' });
     const side = { nodes, producer, counts: { sent: 0, handled: 0, retries: 0 } };
     const consumer = cluster.consumer({ topic, subscription });

@@ -80,7 +80,7 @@ export function measureDisk(groups: number, rounds: number): Promise<void> {
     const { nodes } = steps;
     const { topics, subscriptions } = nodes.cluster.admin;
     await topics.create({ name: TOPIC, partitions: 3, retention: `${RETENTION_MILLISECONDS}ms` });
-    await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, steps: true, retainUnread: true });
+    await subscriptions.create({ topic: TOPIC, name: SUBSCRIPTION, steps: true });
     steps.startWorker('large', TOPIC);
     const change = (count: number) => steps.send(TOPIC, 0, count).then(() => steps.drained(TOPIC));
     const changing = Math.ceil(groups / 2);

@@ -150,7 +150,7 @@ func (w *Worker) callHandler(j *job, own *handlerContext) {
 		if j.result.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
 			err = nil // It is no failure.
 		}
-		if err != nil {
+		if err != nil && (j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_FAILED || isLogged(j.task.Attempt)) {
 			w.client.log.Warn("seriatim: a task failed",
 				"topic", w.config.Topic, "subscription", w.config.Subscription, "group", j.task.Group,
 				"sequence", valueAt(j.task.Sequences, int(j.result.DoneMessages)), "attempt", j.task.Attempt,
@@ -194,6 +194,10 @@ func (j *job) fail(in *invocation, err error) error {
 	result.Reason = strings.ToValidUTF8(fmt.Sprintf("%.1024s", err.Error()), "?")
 	return err
 }
+
+// isLogged is true for the first five attempts, and then for each power of two. So an hour of
+// retries gives ten lines.
+func isLogged(attempt uint32) bool { return attempt <= 5 || attempt&(attempt-1) == 0 }
 
 // postpone fails the task if the delay is too long.
 func (j *job) postpone(delay time.Duration, err error) error {

@@ -185,6 +185,16 @@ func TestAHandlersFailureIsLogged(t *testing.T) {
 	n.logged("panic: oh", "worker_test.go")
 }
 
+func TestLongRetriesAreLoggedLessAndLess(t *testing.T) {
+	var logged []uint32
+	for attempt := uint32(1); attempt <= 200; attempt++ {
+		if isLogged(attempt) {
+			logged = append(logged, attempt)
+		}
+	}
+	equal(t, logged, []uint32{1, 2, 3, 4, 5, 8, 16, 32, 64, 128})
+}
+
 func TestAGroupOrAPartitionsMessagesWithoutAGroupHaveOneHandler(t *testing.T) {
 	n := startNode(t)
 	w, s := startWorker(n, WorkerConfig{Concurrency: 8})

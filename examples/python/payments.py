@@ -7,7 +7,7 @@ import os
 import signal
 import sys
 
-from seriatim_client import Producer, SeriatimError, Worker
+from seriatim_client import Producer, Reject, SeriatimError, Worker
 
 DEFAULT_ENDPOINTS = "127.0.0.1:7101,127.0.0.1:7102,127.0.0.1:7103"
 ENDPOINTS = os.environ.get("SERIATIM_ENDPOINTS", DEFAULT_ENDPOINTS).split(",")
@@ -27,7 +27,10 @@ def send():
 
 
 def book(message):
-    cents = json.loads(message.value)["cents"]
+    try:
+        cents = json.loads(message.value)["cents"]
+    except (ValueError, KeyError, TypeError) as error:
+        raise Reject(f"{type(error).__name__}: {error}") from error  # No retry can help.
     trace = f" {message.headers['traceparent']}" if "traceparent" in message.headers else ""
     # One write for each line, because handlers run in several threads.
     print(f"{message.group} {message.sequence} {cents}{trace}\n", end="", flush=True)

@@ -88,8 +88,9 @@ func (b *Broker) Drain() {
 	b.check("drain", err)
 }
 
-// Advance moves the node's clock forward. The clock stops at each timer and retry that becomes due,
-// and waits as [Broker.Drain] does. So handlers see the same events as in real time.
+// Advance moves the node's clock forward. The clock stops for each timer and retry that becomes
+// due, and waits as [Broker.Drain] does. So handlers see the same events as in real time. By
+// default, a message that keeps failing is parked within 61 minutes.
 func (b *Broker) Advance(d time.Duration) {
 	b.t.Helper()
 	if d < 0 {

@@ -14,6 +14,7 @@ from conftest import WAIT, Held
 from seriatim import Postpone, Producer, Reject, SeriatimError, Worker
 from seriatim._transport import link
 from seriatim._working import session
+from seriatim._working.outcomes import is_logged
 from seriatim.v1.message_pb2 import Effects
 from seriatim.v1.work_pb2 import (
     TASK_OUTCOME_DONE,
@@ -77,6 +78,10 @@ def test_a_postponement_keeps_failures_and_is_whole_by_default(node, client, sta
         result = stream.result()
         results.append((result.postpone_ms, result.keeps_failures, result.postpones_whole))
     assert results == [(1000, True, True), (2000, False, False), (2000, True, True)]
+
+
+def test_logs_long_retries_less_and_less():
+    assert [attempt for attempt in range(1, 200) if is_logged(attempt)] == [1, 2, 3, 4, 5, 8, 16, 32, 64, 128]
 
 
 def test_escapes_users_text_in_the_log(node, client, start, caplog):

@@ -23,6 +23,7 @@ export { type Links, statusFor } from './node/peers.ts';
 export { RECORDS, serveRecords } from './node/replica-links.ts';
 export { restoreBackup } from './node/restore-backup.ts';
 export { stopServing } from './node/stop-serving.ts';
+export { nextRetries } from './node/testing/next-retries.ts';
 export { NO_LINKS } from './node/testing/no-links.ts';
 export { delaysOf, groupName, waitingGroup, waitingSend } from './node/testing/waiting-group.ts';
 export { type NodeOptions, type OpenNode, openNode } from './node/wiring.ts';

@@ -62,6 +62,9 @@ export const SUBSCRIPTION_SETTINGS = {
   },
 } as const;
 
+/** How long an entity or a new subscription retries a message, unless it names a limit. */
+export const DEFAULT_RETRY_FOR_MILLISECONDS = 3_600_000;
+
 /**
  * What happens after a message's last failure. `park`: its group waits for an operator. `skip`: the
  * message goes to the dead-letter topic.

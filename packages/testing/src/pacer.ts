@@ -4,6 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import {
   delaysOf,
   groupName,
+  nextRetries,
   type OpenPartition,
   RETRY_FOREVER,
   type SubscriptionDispatcher,
@@ -19,7 +20,7 @@ import type { VirtualClock } from './virtual-clock.ts';
 const LATE_FRACTION = 0.05;
 /** Jumps grow by this factor before a group's timer or a postponement, which can recur often. */
 const RECURRING_FACTOR = 30;
-/** The node gets this long to store the results of a delivery, before retries are gathered. */
+/** The node gets this long to store the results of a delivery, before a jump to the next retries. */
 const STORE_MILLISECONDS = 20;
 /** A timer is never later than this fraction of a lease, so that consumers can extend in time. */
 const LEASE_FRACTION = 0.1;
@@ -33,8 +34,11 @@ const STUCK_MILLISECONDS_MAX = 10_000;
 const UNSENT_MILLISECONDS_MAX = 60_000;
 /** Emits may keep the clock running for this long without a pause. */
 const EMITTING_MILLISECONDS_MAX = 10_000;
+/** With `retryFor`, `drain` stretches a pause to this fraction of the time since the first failure. */
+const STRETCH_FRACTION = 0.2;
 /** With `retryFor: 'forever'`, `drain` gives up on a message that has failed this often. */
 const ENDLESS_FAILURES_MAX = 20;
+const BEFORE_TIMER = 'use advance to let that time pass, or end retries sooner with maxDeliveries';
 
 type Lease = NonNullable<ReturnType<SubscriptionDispatcher['groups']['leases']['get']>>;
 
@@ -74,16 +78,17 @@ export class Pacer {
     const isFiring = () => this.#nextDue() <= end && clock.now() < end + STUCK_MILLISECONDS_MAX;
     for (let deliveredAt = clock.now(); clock.now() < end || isFiring(); ) {
       const delivered = this.#node()?.delivered();
-      const retries = this.#gatheredRetries();
+      const retriesAt = nextRetries(this.#served());
       const quiet = clock.now() - deliveredAt;
-      const gathering = quiet >= STORE_MILLISECONDS && this.#sending().length === 0 ? retries.slack : 0;
+      const isAtRest = quiet >= STORE_MILLISECONDS && this.#sending().length === 0;
+      const untilRetries = isAtRest && this.#hasLongRetries() ? retriesAt - clock.now() : 0;
       // The node ticks many times a second. Without growing jumps, a week would take minutes.
       const jump = Math.min(
         (clock.now() - (end - milliseconds)) * LATE_FRACTION,
-        Math.max(gathering, quiet * (clock.weakLimit() <= end ? RECURRING_FACTOR : LATE_FRACTION)),
+        Math.max(untilRetries, quiet * (clock.weakLimit() <= end ? RECURRING_FACTOR : LATE_FRACTION)),
         this.#shortestLease() * LEASE_FRACTION,
       );
-      const nextEvent = Math.min(retries.latest, this.#nextDue(), this.#nextWake());
+      const nextEvent = Math.min(retriesAt, this.#nextDue(), this.#nextWake());
       const latest = Math.min(clock.now() + Math.floor(jump), nextEvent);
       clock.jumpTo(Math.min(Math.max(end, clock.now() + 1), Math.max(clock.nextTime, latest)));
       await this.#awaitHandlers();
@@ -129,10 +134,36 @@ export class Pacer {
       else if (isStuck)
         throw new SeriatimError('DEADLINE', `drain: no consumer takes ${waiting}; has the consumer stopped?`);
       else if (this.#nextDue() <= clock.now() + jump)
-        throw invalid(`drain: a timer would fire while ${waiting} waits; use advance to let that time pass`);
+        throw invalid(`drain: a timer would fire while ${waiting} waits; ${BEFORE_TIMER}`);
+      else if (jump > STORE_MILLISECONDS && unsent === undefined && this.#hasLongRetries())
+        await this.#leap();
       else await this.advance(jump);
       if (isRetry || unsettled().some((count, at) => count < (before[at] ?? 0))) moved = now();
     }
+  }
+
+  /** Goes to the next retries in one jump. The pauses grow, so an hour needs about 25 attempts. */
+  async #leap(): Promise<void> {
+    await this.advance(STORE_MILLISECONDS);
+    if (!this.#hasLongRetries() || this.#leases().length > 0 || this.#sending().length > 0) return;
+    const retriesAt = Math.max(nextRetries(this.#served()), this.#stretchedRetry());
+    this.#clock.jumpTo(
+      Math.min(retriesAt, this.#nextEnd('postponed'), this.#nextDue() - 1, this.#nextWake()),
+    );
+  }
+
+  /** When the first back-off ends, if those with `retryFor` are stretched. */
+  #stretchedRetry(): number {
+    const clock = this.#clock;
+    const ends = this.#served().flatMap((dispatcher) =>
+      delaysOf(dispatcher, 'failed').map(([key, end]) => {
+        const streak = dispatcher.progress.rows.streaks.get(key);
+        if (!dispatcher.settings().retryForMilliseconds || !streak?.since) return end;
+        const failing = clock.wallTime() - streak.since - streak.postponed;
+        return Math.max(end, clock.now() + Math.floor(failing * STRETCH_FRACTION));
+      }),
+    );
+    return ends.reduce((first, end) => Math.min(first, end), Number.POSITIVE_INFINITY);
   }
 
   /** Each group gets one more attempt, because the test may have removed the cause. */
@@ -231,26 +262,11 @@ export class Pacer {
     return Math.min(...this.#served().map(({ groups }) => groups.delays.nextTime));
   }
 
-  /**
-   * With `retryFor`, each group has its own times, and a stop at each would take minutes. So these
-   * pauses may end late by a fraction. Returns when the next delay must end, and its `slack`.
-   */
-  #gatheredRetries(): { readonly latest: number; readonly slack: number } {
-    let next = { latest: Number.POSITIVE_INFINITY, slack: 0 };
-    const note = (end: number, slack: number): void => {
-      if (end + slack < next.latest) next = { latest: end + slack, slack };
-    };
-    for (const dispatcher of this.#served()) {
-      if (!dispatcher.settings().retryForMilliseconds) {
-        note(dispatcher.groups.delays.nextTime, 0);
-        continue;
-      }
-      const { rows } = dispatcher.progress;
-      for (const [, end] of delaysOf(dispatcher, 'postponed')) note(end, 0);
-      for (const [key, end] of delaysOf(dispatcher, 'failed'))
-        note(end, Math.floor(rows.delay(rows.find(key)) * LATE_FRACTION));
-    }
-    return next;
+  /** True if a group waits for a retry in a subscription with `retryFor`. */
+  #hasLongRetries(): boolean {
+    return this.#served().some(
+      (one) => one.settings().retryForMilliseconds && delaysOf(one, 'failed').length > 0,
+    );
   }
 
   #nextEnd(cause: 'failed' | 'postponed'): number {

@@ -129,8 +129,8 @@ export class TestBroker {
    * Lets time pass: milliseconds, or a text such as `500ms`, `30s`, `5m`, `24h` or `7d`. It waits
    * for the handlers that run before and meanwhile. So `advance(0)` handles what is ready now.
    * Each timer fires at its due time. It also waits for the emits and timer changes of steps.
-   * Throws DEADLINE if these continue for 10 virtual seconds without a pause. With `retryFor`, a
-   * back-off can last 5% longer.
+   * Throws DEADLINE if these continue for 10 virtual seconds without a pause. With `retryFor`, the
+   * retries of several groups come together: a back-off can last its full length, or 5% longer.
    */
   async advance(time: Duration): Promise<void> {
     const milliseconds = readTimeOption(`${TIME(time, 'time')}`) as number;
@@ -139,9 +139,14 @@ export class TestBroker {
 
   /**
    * Lets time pass until each message is handled, or its group is parked, paused or postponed. It
-   * ignores subscriptions without a consumer, and timers that are not due. Throws INVALID_ARGUMENT
-   * if there is no consumer at all, or if a timer would fire while a group waits. Throws DEADLINE
-   * if a handler hangs, a consumer takes no messages, or a target keeps refusing a step's emit.
+   * ignores subscriptions without a consumer, and timers that are not due.
+   *
+   * With `retryFor`, which is an hour by default, it stretches a pause to a fifth of the time since
+   * the first failure. So that hour takes about 25 attempts. {@link advance} makes all of them.
+   *
+   * Throws INVALID_ARGUMENT if there is no consumer at all, or if a timer would fire while a group
+   * waits. Throws DEADLINE if a handler hangs, a consumer takes no messages, or a target keeps
+   * refusing a step's emit.
    * With `retryFor: 'forever'`, it also throws DEADLINE if a message fails for the 20th time, or
    * later.
    *

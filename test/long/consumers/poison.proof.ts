@@ -101,6 +101,7 @@ describe('a group whose head fails for good', () => {
       topic: TOPIC,
       name: subscription,
       start: 'latest',
+      maxDeliveries: 5,
       backoff: 1,
     });
     const group = `account-${name}`;

@@ -67,6 +67,7 @@ it('parks only the order that fails, and goes on in order', async () => {
   const linesOf = (group: string): string => `${group} 1 created\n${group} 2 paid\n${group} 3 shipped\n`;
   const isParked = async (): Promise<boolean> =>
     (await typed('group parked sales billing --json')).includes('order-1');
+  await typed('subscription alter sales billing --max-deliveries 3');
   expect(await program(send, () => false)).toEqual({ output: '', code: 0 });
   expect(await program(billing, isParked)).toEqual({ output: linesOf('order-2'), code: 0 });
   expect(await typed('status --wait')).toContain('1 group parked');

@@ -245,7 +245,7 @@ describe("a message that can't be decoded", () => {
 
   it.each(Object.entries(CONSUMERS))('fails only its own group: %s', (name, consume) => {
     spoil();
-    return withWorkScene({ steps: name === 'steps', maxDeliveries: 2 }, async (scene) => {
+    return withWorkScene({ steps: name === 'steps', retryFor: '1h' }, async (scene) => {
       await store(scene, MESSAGES);
       const seen: string[] = [];
       consume(scene, ({ value }) => void seen.push(`${value}`));
@@ -265,8 +265,8 @@ describe("a message that can't be decoded", () => {
 
   // The wrong length hides the group of its message, so that event has an empty group.
   it.each([
-    ['acknowledged', [' 1', ' 1', 'text 3', 'text 3']],
-    ['rejected', [' 1', ' 1']],
+    ['acknowledged', [' 1', 'text 3']],
+    ['rejected', [' 1']],
   ])('is reported only when it fails, after an earlier message is %s', (earlier, expected) => {
     spoil();
     return withWorkScene({ maxDeliveries: 2 }, async (scene) => {

@@ -64,7 +64,8 @@ class TestBroker:
     def advance(self, duration: Duration) -> datetime:
         """Moves the node's clock forward, and returns the new time.
 
-        The clock stops at each timer and each retry that becomes due, and drains.
+        The clock stops for each timer and each retry that becomes due, and drains. By default, a
+        message that keeps failing is parked within 61 minutes.
         """
         by_ms = milliseconds_of(timedelta(seconds=seconds_of(duration, "duration")))
         require(by_ms >= 0, "the clock can't go back")

@@ -12,7 +12,7 @@ const ADVICE: Partial<Record<SeriatimErrorCode, string>> = {
   UNKNOWN_TOPIC: '`npx seriatim topic list` shows all topics.',
   UNKNOWN_SUBSCRIPTION: '`npx seriatim subscription list` shows all subscriptions.',
   GROUP_NOT_PARKED:
-    '`npx seriatim group explain` shows what the group does. A message that still fails parks it after --max-deliveries failures (default: 5), or after --retry-for.',
+    '`npx seriatim group explain` shows what the group does. A message that still fails parks it after --retry-for (default: 1h), or else after --max-deliveries failures.',
   UNKNOWN_GROUP: '`npx seriatim route list TOPIC --prefix TEXT` shows groups.',
 };
 

@@ -9,7 +9,8 @@ import type { SeriatimError } from '../contracts/error.ts';
 /**
  * Events of {@link Consumer.events}, with their arguments. The consumer writes a line to stderr for
  * `connected`, `disconnected`, `failed`, `parked`, `slow` and `fellBehind`, unless the application
- * listens to that event. It writes at most 10 lines per second.
+ * listens to that event. It writes at most 10 lines per second. After a message's fifth failure,
+ * it writes only those of attempts 8, 16, 32 and so on.
  */
 export interface ConsumerEvents {
   /** The consumer has its first connection, or one again after `disconnected`. */

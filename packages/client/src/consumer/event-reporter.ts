@@ -2,6 +2,7 @@ import type { EventEmitter } from 'node:events';
 import { count, reasonInOneLine } from '@seriatim/protocol/words';
 import type { ClientClock } from '../contracts/ports.ts';
 import { reasonOf } from '../contracts/reason.ts';
+import { RejectMessage } from '../contracts/reject-message.ts';
 import { emitWarning, writeLine } from '../contracts/standard-error.ts';
 import { emitSafely } from '../runtime/emit-safely.ts';
 import type { ConsumerEvents, ParkedEvent } from './consumer-events.ts';
@@ -9,17 +10,22 @@ import type { ConsumerEvents, ParkedEvent } from './consumer-events.ts';
 /** Lines that one consumer writes in {@link PERIOD_MILLISECONDS}. */
 const LINES_MAX = 10;
 const PERIOD_MILLISECONDS = 1_000;
+/** After so many attempts, a failure gets a line only if its attempt is a power of two. */
+const EARLY_ATTEMPTS = 5;
 
 /** What is written to stderr for an event to which the application does not listen. */
 const LINES: {
-  readonly [Name in keyof ConsumerEvents]?: (event: ConsumerEvents[Name][0]) => string;
+  readonly [Name in keyof ConsumerEvents]?: (event: ConsumerEvents[Name][0]) => string | undefined;
 } = {
   connected: ({ topic, subscription }) => `connected to subscription ${subscription} of topic ${topic}`,
   disconnected: ({ topic, subscription, error }) =>
     `no connection to subscription ${subscription} of topic ${topic}, trying again: ${error.message}`,
   partial: ({ topic, subscription, missingPartitions, error }) =>
     `no messages from partition ${missingPartitions.join(', ')} of topic ${topic} for subscription ${subscription}, trying again: ${error.message}`,
-  failed: (event) => `${messageOf(event)} failed, attempt ${event.attempt}: ${reasonOf(event.error)}`,
+  failed: ({ attempt, error, ...message }) =>
+    attempt <= EARLY_ATTEMPTS || (attempt & (attempt - 1)) === 0 || error instanceof RejectMessage
+      ? `${messageOf(message)} failed, attempt ${attempt}: ${reasonOf(error)}`
+      : undefined,
   parked: (event) =>
     `${messageOf(event)} is parked, and its group waits for an operator: ${reasonInOneLine(event.reason)}`,
   slow: (event) =>

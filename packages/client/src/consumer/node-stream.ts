@@ -11,12 +11,11 @@ import {
   type DecodedConsumeResponse,
   decodeConsumeResponse,
   encodeConsumeRequest,
-  NACK_BACKOFF,
   RefusalError,
   SETTLEMENT_KIND_ACK,
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
-  SETTLEMENT_KIND_NACK,
+  SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import { AnswerWait } from './answer-wait.ts';
@@ -52,7 +51,7 @@ export interface DeliveryListener {
   refused(sent: SentRow, code: string): void;
   /** The broker refused the effects of a step. */
   stepRefused(event: ConsumeEvent): void;
-  /** A message can't be decoded, so it fails. */
+  /** A message can't be decoded, so it is rejected. */
   unreadable(event: FailedEvent): void;
 }
 
@@ -391,7 +390,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const { index, cause } = found;
     const sequence = run.sequence + index;
     const reason = `the message can't be decoded: ${cause.message}`;
-    const failure = { kind: SETTLEMENT_KIND_NACK, sequence, milliseconds: NACK_BACKOFF, reason };
+    const failure = { kind: SETTLEMENT_KIND_REJECT, sequence, milliseconds: 0, reason };
     const { topic, partition, group } = lease;
     const attempt = index === 0 ? run.attempt : 1;
     const event = { topic, partition, group, sequence, attempt, error: new Error(reason, { cause }) };

@@ -1,4 +1,5 @@
 /** Checks what an application says about an entity. */
+import { DEFAULT_RETRY_FOR_MILLISECONDS } from '@seriatim/protocol';
 import { plainName } from '../consumer/consumer-config.ts';
 import {
   accepting,
@@ -43,7 +44,6 @@ export interface ServedMethod extends CheckedMethod {
 export const definitions: WeakMap<object, CheckedDefinition> = new WeakMap();
 
 const DEFAULT_ID_WINDOW = '1h';
-const DEFAULT_RETRY_FOR = '1h';
 
 /** It refuses `{ id }`, because the caller means the options, and a repeat would take effect. */
 const NO_INPUT: StandardSchema = {
@@ -81,7 +81,7 @@ const DEFINITION = fields<{
   emitsTo: (value, field) => list(plainName)(value ?? [], field),
   idWindow: (value, field) => time(text(value ?? DEFAULT_ID_WINDOW, field), field),
   retryFor: (value, field) =>
-    value === 'forever' ? Number.POSITIVE_INFINITY : time(value ?? DEFAULT_RETRY_FOR, field),
+    value === 'forever' ? Number.POSITIVE_INFINITY : time(value ?? DEFAULT_RETRY_FOR_MILLISECONDS, field),
 });
 
 /** Throws INVALID_ARGUMENT. */

@@ -121,10 +121,10 @@ it('create fails for a shorter retention, and gives the differences that it leav
     kept: [{ setting: 'retention', found: '1h', wanted: '1m' }],
   });
   expect((await topics.create({ name: 't', retention: null as never })).kept).toEqual([]);
-  await subscriptions.create(PLACE);
+  await subscriptions.create({ ...PLACE, retainUnread: false });
   await expect(subscriptions.create({ ...PLACE, retainUnread: true })).rejects.toThrow('--retain-unread');
   expect((await subscriptions.create({ ...PLACE, retryFor: 'forever' })).kept).toEqual([
-    { setting: 'retryFor', found: 0, wanted: 'forever' },
+    { setting: 'retryFor', found: '1h', wanted: 'forever' },
   ]);
 });
 

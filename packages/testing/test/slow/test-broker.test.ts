@@ -52,7 +52,7 @@ afterEach(() => void vi.useRealTimers());
 
 describe('the clock', () => {
   it('stands still, so a failed message comes again only after advance', async () => {
-    const { broker, send, work, seen } = await setUp();
+    const { broker, send, work, seen } = await setUp({ maxDeliveries: 5 });
     await send('a1', 'a2');
     work(failing('a1'));
     await broker.advance(0);
@@ -66,7 +66,7 @@ describe('the clock', () => {
   });
 
   it('waits for handlers that work in real time', async () => {
-    const { broker, send, work, seen } = await setUp();
+    const { broker, send, work, seen } = await setUp({ maxDeliveries: 5 });
     await send('a1', 'a2', 'b1');
     work(async (message) => failing('a1')(await sleep(10, message)));
     await broker.advance('16s');
@@ -139,7 +139,7 @@ describe('the clock', () => {
 
 describe('drain', () => {
   it('parks a failing group after its retries, and continues it after a resolve', async () => {
-    const { broker, admin, send, work, seen } = await setUp({ backoff: 30_000 });
+    const { broker, admin, send, work, seen } = await setUp({ maxDeliveries: 5, backoff: 30_000 });
     await send('a1', 'a2', 'b1');
     work(failing('a1'));
     await broker.drain();
@@ -171,7 +171,7 @@ describe('drain', () => {
   });
 
   it('retries messages without a group', async () => {
-    const { broker, work, seen } = await setUp();
+    const { broker, work, seen } = await setUp({ maxDeliveries: 5 });
     await new PartitionProducer({ cluster: broker.cluster }).send('orders', 0, [{ value: 'x' }]);
     work(failing('x'));
     await broker.drain();

@@ -236,6 +236,21 @@ describe('AdvanceClock', () => {
     expect(await send('a', 'v', 'once')).toMatchObject({ duplicate: false });
   });
 
+  it('passes the default hour of retries for 100 groups in one call, and parks them', async () => {
+    await create();
+    await work(() => ({ outcome: 'TASK_OUTCOME_FAILED', reason: 'no' }));
+    await Promise.all(Array.from({ length: 100 }, (_, at) => send(`g${at}`)));
+    const parked = async (): Promise<number> => {
+      const groups = [];
+      for await (const one of cluster.admin.groups.listParked('jobs', 'run')) groups.push(one);
+      return groups.length;
+    };
+    await testing.advance(59 * MINUTE);
+    expect(await parked()).toBe(0);
+    await testing.advance(2 * MINUTE);
+    expect(await parked()).toBe(100);
+  });
+
   it('passes a year while a parked message holds its id', async () => {
     await create({ steps: true });
     await work(() => ({ outcome: 'TASK_OUTCOME_PARKED', reason: 'no' }));

@@ -55,7 +55,7 @@ it.each([
   const { endpoints } = cluster;
   const command = async (words: string) => (await seriatim(endpoints, ...words.split(' '))).stdout;
   await command('topic create payments');
-  await command('subscription create payments ledger --backoff 10ms');
+  await command('subscription create payments ledger');
   const env = { ...process.env, SERIATIM_ENDPOINTS: endpoints.join(',') };
   const send = () =>
     promisify(execFile)(python, ['-B', program, 'send'], { cwd, env: { ...env, TRACEPARENT } });

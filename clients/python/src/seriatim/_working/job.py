@@ -18,7 +18,7 @@ from .._task import Message, Task
 from .._wire import headers_of
 from ..v1 import work_pb2 as api
 from ..v1.message_pb2 import Effects
-from .outcomes import describe_failure, result_with
+from .outcomes import describe_failure, is_logged, result_with
 from .step_chain import StepChain
 
 # A task with messages ahead starts no further call after this time.
@@ -272,7 +272,8 @@ class Job:
         if task:
             with contextlib.suppress(Exception):  # The application's values must not lose the result.
                 result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
-        is_expected = self.is_cancelled or result.postpone_ms
+        is_repeat = result.outcome == api.TASK_OUTCOME_FAILED and not is_logged(self._source.attempt)
+        is_expected = self.is_cancelled or result.postpone_ms or is_repeat
         source, text = self._source, "%s failed at message %d of group %r, attempt %d"
         sequence = next(iter(source.sequences[result.done_messages :]), 0)
         log.log(

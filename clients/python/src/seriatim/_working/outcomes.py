@@ -27,6 +27,11 @@ def describe_failure(result: api.TaskResult, error: BaseException, can_park: boo
             result.postpones_whole = bool(signal.whole)
 
 
+def is_logged(attempt: int) -> bool:
+    """True for the first five attempts, and then each power of two. So an hour gives ten lines."""
+    return attempt <= 5 or attempt & (attempt - 1) == 0
+
+
 def signal_in(error: BaseException | None, outer: tuple[int, ...] = ()) -> Reject | Postpone | None:
     """The outermost signal counts. A group is a signal only if all its members are.
 

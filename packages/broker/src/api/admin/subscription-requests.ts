@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util';
 import {
   type AlterSubscriptionRequest,
   type CreateSubscriptionRequest,
+  DEFAULT_RETRY_FOR_MILLISECONDS,
   encodeGroupField,
   encodeMessage,
   GROUP_RESOLUTION_DISCARD,
@@ -101,9 +102,6 @@ export function settingsOf(
   };
 }
 
-/** How long a new subscription retries, unless it names a limit. */
-const RETRY_FOR_MILLISECONDS = 3_600_000;
-
 /** Gives a new subscription the safe value of each setting whose 0 or false is not `named`. */
 export function withSafeDefaults(
   request: CreateSubscriptionRequest,
@@ -113,7 +111,7 @@ export function withSafeDefaults(
   return {
     ...request,
     ...(lacks('retainUnread', 'expireAfterMs') && { retainUnread: true }),
-    ...(lacks('maxDeliveries', 'retryForMs') && { retryForMs: RETRY_FOR_MILLISECONDS }),
+    ...(lacks('maxDeliveries', 'retryForMs') && { retryForMs: DEFAULT_RETRY_FOR_MILLISECONDS }),
     ...(lacks('timersInOrder') && request.steps && { timersInOrder: true }),
   };
 }

@@ -7,6 +7,7 @@ import type { Leader } from '../../partition/leader/leader.ts';
 import type { OpenPartition } from '../../partition/open-partition.ts';
 import { ReplicaDispatch } from '../../partition/replica-dispatch.ts';
 import type { OpenNode } from '../wiring.ts';
+import { nextRetries } from './next-retries.ts';
 import { groupName, type StoppedGroups, waitingGroup } from './waiting-group.ts';
 
 const NEVER = Number.POSITIVE_INFINITY;
@@ -82,10 +83,9 @@ export class NodeActivity {
     return this.#dispatchers().some(({ recovery }) => recovery.open);
   }
 
-  /** The wall time of the next timer, or of the next retry that a worker would get. */
+  /** The wall time at which the clock must stop for a timer, or for retries that a worker would get. */
   nextDelivery(): number {
-    const retries = this.#served().map(({ groups }) => Math.ceil(groups.delays.nextTime));
-    return Math.min(this.#nextTimer(), ...retries);
+    return Math.min(this.#nextTimer(), Math.ceil(nextRetries(this.#served())));
   }
 
   /**
@@ -121,7 +121,8 @@ export class NodeActivity {
       if (own.some(({ leader }) => leader.subscriptions.dispatcher(id) === undefined))
         return `subscription ${subscription?.name} has not started in all partitions`;
     }
-    if (this.nextDelivery() <= clock.wallTime()) return 'a timer or a retry is due';
+    const retries = this.#served().map(({ groups }) => groups.delays.nextTime);
+    if (Math.min(this.#nextTimer(), ...retries) <= clock.wallTime()) return 'a timer or a retry is due';
     const send = led.flatMap(({ leader }) => leader.outboxes.openTargets()).find(({ code }) => code === '');
     if (send !== undefined) return `a step's send to group "${send.group}" is not stored`;
     const isWriting = [...host.shards()]

@@ -171,7 +171,7 @@ final class Delivery {
     if (cause instanceof PostponeException postponement) {
       return postponed(task, postponement);
     }
-    if (!cancelled) {
+    if (!cancelled && (isSignal(cause) || isLogged(wire.getAttempt()))) {
       LogLines.write(
           Level.WARNING, describe() + " has failed at attempt " + wire.getAttempt(), thrown);
     }
@@ -185,6 +185,11 @@ final class Delivery {
             ? TaskOutcome.TASK_OUTCOME_REJECTED
             : TaskOutcome.TASK_OUTCOME_FAILED;
     return notDone(task, outcome, cause.toString()).build();
+  }
+
+  /** True for the first five attempts, and then each power of two. So an hour gives ten lines. */
+  static boolean isLogged(int attempt) {
+    return attempt <= 5 || Integer.bitCount(attempt) == 1;
   }
 
   private static boolean isSignal(Throwable thrown) {

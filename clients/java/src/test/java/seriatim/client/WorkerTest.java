@@ -14,11 +14,13 @@ import static seriatim.proto.v1.TaskOutcome.TASK_OUTCOME_REJECTED;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import seriatim.client.serde.Serde;
 import seriatim.proto.v1.WorkResponse;
@@ -53,6 +55,12 @@ class WorkerTest extends WithFakeNode {
     assertEquals(TASK_OUTCOME_FAILED, failed.getOutcome());
     assertEquals(2, failed.getDoneMessages());
     assertEquals(1_024, failed.getReason().length());
+  }
+
+  @Test
+  void logsLongRetriesLessAndLess() {
+    var logged = IntStream.range(1, 200).filter(Delivery::isLogged).boxed().toList();
+    assertEquals(List.of(1, 2, 3, 4, 5, 8, 16, 32, 64, 128), logged);
   }
 
   @Test

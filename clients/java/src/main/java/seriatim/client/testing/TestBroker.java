@@ -84,7 +84,8 @@ public final class TestBroker implements AutoCloseable {
   }
 
   /**
-   * Moves the broker's clock forward. It stops at each timer and each retry, and drains there.
+   * Moves the broker's clock forward. It stops for each timer and each retry, and drains there. By
+   * default, a message that keeps failing is parked within 61 minutes.
    *
    * @return the broker's time afterwards
    */
