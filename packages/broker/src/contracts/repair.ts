@@ -39,7 +39,7 @@ export interface KeptMessages {
   readonly sizeRatio: number;
   /** That message's group. Absent if it is not known, as in the figures of a node of 0.2.0. */
   readonly group?: string | undefined;
-  /** That group's state. A node's report adds it from the partition's survey. */
+  /** That group's state. It is also `ready` while it runs, or waits for an emit or after a move. */
   readonly state?: BacklogState | undefined;
   /** True while the partition refuses producers with BACKLOG_FULL because of that message. */
   readonly refuses?: boolean | undefined;

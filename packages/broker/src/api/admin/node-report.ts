@@ -107,17 +107,9 @@ export async function reportOf(
       timerOverdueMs: partition.timerFigures().overdueMilliseconds,
       behind,
     });
-    figures.push(...measured.map(withKeptState));
+    figures.push(...measured);
   }
   return { ...health, node, partitions: led, subscriptions: [...sumFigures(figures).values()], sleepDamage };
-}
-
-/** Only the figures of a single partition tell the state of the group that holds it back. */
-function withKeptState(figures: SubscriptionFigures): SubscriptionFigures {
-  const { kept, oldest = {}, oldestUnsettledMs } = figures;
-  if (kept === undefined) return figures;
-  const state = BACKLOG_STATES.find((one) => oldest[one] === oldestUnsettledMs);
-  return { ...figures, kept: { ...kept, state } };
 }
 
 /** How the counts of two parts give the count of both. */

@@ -48,7 +48,7 @@ function isBrief(
 
 /** What lets the oldest message be settled, and a command for it. */
 function remedyOf(
-  { topic, name, consumers, paused }: ReportedSubscription,
+  { topic, name, consumers, oldest, oldestUnsettledMs, paused }: ReportedSubscription,
   { group, state }: KeptMessages,
 ): readonly [remedy: string, command: string] {
   const names = [topic, name];
@@ -63,7 +63,8 @@ function remedyOf(
     return ['The group is paused.', `To resume it: ${commandText('subscription resume', names, { group })}`];
   if (consumers === 0)
     return ['Start its worker.', `If nobody needs it: ${commandText('subscription delete', names)}`];
-  if (state === undefined || state === 'ready' || state === 'running')
+  const isReady = state === undefined || state === 'ready';
+  if (isReady && oldest?.blocked !== oldestUnsettledMs)
     return [
       'Its workers are behind, so add some.',
       `To see the slowest groups: ${commandText('subscription lag', names)}`,
@@ -71,7 +72,7 @@ function remedyOf(
   const command = group
     ? commandText('group explain', [...names, group])
     : commandText('group waiting', names);
-  return [`Find out why the group is ${state}.`, `To see the reason: ${command}`];
+  return [`Find out why the group is ${isReady ? 'blocked' : state}.`, `To see the reason: ${command}`];
 }
 
 const sentences = (parts: readonly (string | false | undefined)[]): string => parts.filter(Boolean).join(' ');

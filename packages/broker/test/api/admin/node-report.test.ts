@@ -21,14 +21,3 @@ it.each([
   }
   expect(await led()).toEqual([]);
 });
-
-it('takes the state of the group that holds retention back from the oldest message', async () => {
-  const cluster = new FakeCluster(1, 1);
-  const context = cluster.context(1 as NodeId);
-  const all = () => cluster.partitions.map((one, at) => one.asPartition(cluster.topic.id, at));
-  const kept = { overdue: 1, sizeRatio: 0, group: 'g' };
-  const figures = { id: 1, kept, oldest: { parked: 5, retrying: 9, ready: 7 }, oldestUnsettledMs: 9 };
-  for (const { dispatch } of cluster.partitions) dispatch.figures = async () => [figures] as never;
-  const report = await reportOf({ ...context, partitions: { ...context.partitions, all } }, {} as never);
-  expect(report.subscriptions[0]?.kept).toEqual({ ...kept, state: 'retrying' });
-});

@@ -13,7 +13,7 @@ function findingsOf(kept: Partial<KeptMessages>, figures: Figures = {}, canExpir
 
 test.each<[Partial<KeptMessages>, Figures, string, string]>([
   [{ state: 'ready' }, { consumers: 0 }, 'Start its worker.', 'subscription delete t s'],
-  [{ state: 'running' }, {}, 'workers are behind', 'subscription lag t s'],
+  [{ state: 'ready' }, {}, 'workers are behind', 'subscription lag t s'],
   [{ state: 'parked' }, {}, 'parked group.', 'group resolve t s g --retry'],
   [{ state: 'parked' }, { consumers: 0 }, 'and start a worker', 'group resolve t s g --retry'],
   [{ state: 'parked', group: '' }, {}, 'parked group', 'group causes t s'],
@@ -21,6 +21,7 @@ test.each<[Partial<KeptMessages>, Figures, string, string]>([
   [{ state: 'parked', group: '--discard' }, {}, 'parked group', 'group resolve --retry -- t s --discard'],
   [{ state: 'paused' }, { paused: true }, 'It is paused', 'subscription resume t s'],
   [{ state: 'paused' }, {}, 'group is paused', 'subscription resume t s --group g'],
+  [{ state: 'ready' }, { oldest: { blocked: 8_000 } }, 'is blocked', 'group explain t s g'],
   [{ state: 'retrying' }, {}, 'is retrying', 'group explain t s g'],
   [{ group: undefined }, { consumers: 0 }, 'Start its worker.', 'subscription delete t s'],
 ])('gives the remedy for %j with %j', (kept, figures, remedy, command) => {
@@ -51,9 +52,9 @@ test('offers only the other ways that fit', () => {
 });
 
 test.each<[KeptMessages['state'], Figures, number]>([
-  ['running', {}, 0],
+  ['ready', {}, 0],
   ['retrying', {}, 0],
-  ['running', { oldestUnsettledMs: 600_001 }, 1],
+  ['ready', { oldestUnsettledMs: 600_001 }, 1],
   ['ready', { consumers: 0 }, 1],
   ['parked', {}, 1],
   ['paused', {}, 1],

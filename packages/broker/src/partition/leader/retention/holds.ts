@@ -1,8 +1,16 @@
+import type { BacklogState } from '../../../contracts/backlog-survey.ts';
 import type { KeptMessages } from '../../../contracts/repair.ts';
 import { expiryOf } from '../../../contracts/subscription.ts';
 import { Round } from '../../../runtime/tasks/round.ts';
 import type { LogReader } from '../../read/log-reader.ts';
+import type { GroupKey } from '../../state/group-key.ts';
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
+import {
+  FLAG_DEAD_LETTERING,
+  FLAG_PARKED,
+  FLAG_PAUSED,
+  FLAG_POSTPONED,
+} from '../../state/subscription-rows.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { FirstUnsettled, type Unsettled } from './first-unsettled.ts';
 import { RecordAges, type RecordAgesOptions } from './record-ages.ts';
@@ -99,7 +107,13 @@ export class Holds {
       await this.#firstOf(progress).search(this.#startOf(progress, clockTrusted()));
     this.#kept = new Map();
     for (const { group, overdue, progress, refusesFor, sizeRatio } of this.list().filter(isNearLimit))
-      this.#kept.set(progress.id, { overdue, sizeRatio, group: group?.name, refuses: refusesFor !== null });
+      this.#kept.set(progress.id, {
+        overdue,
+        sizeRatio,
+        group: group?.name,
+        state: group && stateOf(progress, group.key),
+        refuses: refusesFor !== null,
+      });
   }
 
   /** The subscription has given up the messages below this offset. */
@@ -137,6 +151,16 @@ export function expiryIn(
   const view = definitions.subscriptionById(id);
   const mayExpire = view !== undefined && (hasExpiryLevel() || view.name === SQS_SUBSCRIPTION);
   return mayExpire ? expiryOf(view, retentionMs) : Number.POSITIVE_INFINITY;
+}
+
+/** The state that a group's row tells. */
+function stateOf({ rows }: SubscriptionProgress, key: GroupKey): BacklogState {
+  const flags = rows.flagsOf(key);
+  if ((flags & FLAG_PARKED) !== 0) return 'parked';
+  if ((flags & FLAG_PAUSED) !== 0) return 'paused';
+  if ((flags & FLAG_DEAD_LETTERING) !== 0) return 'blocked';
+  if (rows.isRetryingKey(key)) return 'retrying';
+  return (flags & FLAG_POSTPONED) !== 0 ? 'postponed' : 'ready';
 }
 
 const isNearLimit = ({ overdue, sizeRatio }: Hold): boolean => overdue > 0 || sizeRatio > 0;
