@@ -224,6 +224,9 @@ const (
 	// Unsettled messages keep the partition at its size limit, or beyond its retention while disk
 	// space is low. The message names the subscription and the group.
 	ErrBacklogFull Code = "BACKLOG_FULL"
+
+	// The change has a consequence that the request has not accepted. The message says which.
+	ErrConfirmationNeeded Code = "CONFIRMATION_NEEDED"
 )
 
 var retryableCodes = []Code{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"iter"
 	"reflect"
+	"slices"
 	"time"
 
 	"seriatim.invalid/seriatim/seriatimadmin"
@@ -15,7 +16,8 @@ type SubscriptionConfig struct {
 	// From is [FromStart], [FromEnd], [FromTime] or [FromOffset]. Default: the start.
 	From StartPosition
 
-	// MaxDeliveries is the number of failures after which a message is poison. Default: 5.
+	// MaxDeliveries is the number of failures after which a message is poison. Without it, a
+	// message is retried for an hour; see [WithRetryFor].
 	MaxDeliveries int
 
 	// DeadLetterTopic gets the poison messages, and their groups go on. Without it, such a group is
@@ -29,14 +31,16 @@ type SubscriptionConfig struct {
 	// Lease is how long a silent worker keeps its groups. Default: 30 s.
 	Lease time.Duration
 
-	// RetainUnread lets retention keep the messages that the subscription has not settled.
+	// RetainUnread lets retention keep the messages that the subscription has not settled. A new
+	// subscription does so anyway, unless it has [WithExpireAfter] or [WithRetainUnread].
 	RetainUnread bool
 
 	// EmitsTo is only for steps. It lists the topics to which handlers can emit.
 	EmitsTo []string
 
 	// TimersInOrder is only for steps. A handler then gets its timer before each message that was
-	// stored after the due time, also in a backlog.
+	// stored after the due time, also in a backlog. A new subscription has that anyway; see
+	// [WithTimersInOrder].
 	TimersInOrder bool
 
 	// Report is optional. It gets what the call has done, and how an existing subscription differs.
@@ -51,8 +55,49 @@ const Forever = seriatimadmin.Forever
 
 // WithRetryFor retries a failing message for this long, or [Forever], before it is poison.
 // MaxDeliveries then counts only crashes of workers, and the pauses are spread at random.
+// With 0, MaxDeliveries counts all failures.
 func WithRetryFor(limit time.Duration) SubscriptionOption {
 	return func(request *seriatimadmin.CreateSubscriptionRequest) { request.RetryFor = limit }
+}
+
+// WithExpireAfter lets retention remove unsettled messages that are older than age, which is at
+// least a second. With 0, retention waits for ever. It is not for steps.
+func WithExpireAfter(age time.Duration) SubscriptionOption {
+	return func(request *seriatimadmin.CreateSubscriptionRequest) { request.ExpireAfter = age }
+}
+
+// WithRetainUnread can also turn the setting off, which the config's field can't. False is short
+// for a [WithExpireAfter] that follows the topic's retention.
+func WithRetainUnread(retain bool) SubscriptionOption {
+	return func(request *seriatimadmin.CreateSubscriptionRequest) { request.RetainUnread = retain }
+}
+
+// WithTimersInOrder can also turn the setting off, which the config's field can't.
+func WithTimersInOrder(inOrder bool) SubscriptionOption {
+	return func(request *seriatimadmin.CreateSubscriptionRequest) { request.TimersInOrder = inOrder }
+}
+
+// namedZeros lists the settings that the options set to 0 or false. The request can't show these.
+func namedZeros(options []SubscriptionOption) []string {
+	probe := seriatimadmin.CreateSubscriptionRequest{
+		RetainUnread: true, TimersInOrder: true, RetryFor: Forever, ExpireAfter: Forever,
+	}
+	for _, option := range options {
+		option(&probe)
+	}
+	var names []string
+	for name, isZero := range map[string]bool{
+		"retain_unread":   !probe.RetainUnread,
+		"timers_in_order": !probe.TimersInOrder,
+		"retry_for_ms":    probe.RetryFor == 0,
+		"expire_after_ms": probe.ExpireAfter == 0,
+	} {
+		if isZero {
+			names = append(names, name)
+		}
+	}
+	slices.Sort(names)
+	return names
 }
 
 // Resolution says what to do with the first unsettled message of a group, its head.
@@ -142,7 +187,7 @@ func (s *subscription[T]) declare(
 		option(&request)
 	}
 	response, err := s.admin().DeclareSubscription(ctx, seriatimadmin.DeclareSubscriptionRequest{
-		Subscription: &request, Named: []string{"steps"}, Ensure: ensure,
+		Subscription: &request, Named: append(namedZeros(options), "steps"), Ensure: ensure,
 	})
 	if err != nil {
 		return nil, err

@@ -396,6 +396,7 @@ func (in *PreviewRetentionRequest) encode(e *encoder) *pb.PreviewRetentionReques
 	out.RetentionBytes = in.RetentionBytes
 	out.Subscription = in.Subscription
 	out.Deleted = in.Deleted
+	out.ExpireAfterMs = encodeDuration[uint64](e, "ExpireAfter", in.ExpireAfter)
 	return out
 }
 
@@ -445,6 +446,7 @@ func (in *AlterSubscriptionRequest) encode(e *encoder) *pb.AlterSubscriptionRequ
 	out.Changed = in.Changed
 	out.Who = in.Who
 	out.Why = in.Why
+	out.Defaults = in.Defaults
 	return out
 }
 
@@ -702,6 +704,7 @@ func (in *FinishUpgradeRequest) encode(e *encoder) *pb.FinishUpgradeRequest {
 		return nil
 	}
 	out := &pb.FinishUpgradeRequest{}
+	out.AcceptBacklogs = in.AcceptBacklogs
 	return out
 }
 
@@ -1499,6 +1502,7 @@ func decodePreviewRetentionResponse(
 	out := &PreviewRetentionResponse{}
 	out.Messages = in.Messages
 	out.Unsettled = decodeAll(in.Unsettled, decodeUnsettledMessages)
+	out.FullBacklogs = in.FullBacklogs
 	return out
 }
 

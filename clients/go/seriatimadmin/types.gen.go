@@ -1395,11 +1395,14 @@ type PreviewRetentionRequest struct {
 
 	RetentionBytes uint64
 
-	// A subscription that gives up `retain_unread` with the change. Empty: none.
+	// A subscription that gives up messages after the change. Empty: none.
 	Subscription string
 
-	// The change deletes that subscription, so retention does not wait for its groups either.
+	// The change deletes that subscription, so retention waits for none of its messages.
 	Deleted bool
+
+	// The age at which that subscription gives up a message. 0: the topic's retention.
+	ExpireAfter time.Duration
 }
 
 // PreviewRetentionResponse is the response of [Client.PreviewRetention].
@@ -1409,6 +1412,10 @@ type PreviewRetentionResponse struct {
 
 	// The subscriptions that have not settled some of them.
 	Unsettled []UnsettledMessages
+
+	// The subscriptions whose unsettled messages would hold back the whole size limit of a
+	// partition. That partition would refuse producers with BACKLOG_FULL.
+	FullBacklogs []string
 }
 
 // UnsettledMessages is a part of a request or a response.
@@ -1433,7 +1440,8 @@ type CreateSubscriptionRequest struct {
 	// Only with SUBSCRIPTION_START_TIME.
 	StartTime time.Time
 
-	// Failures of a message after which the policy applies, 1 to 1,000; 0: 5.
+	// Failures of a message after which the policy applies, 1 to 1,000; 0: 5. A request that names
+	// this field without RetryFor turns that off, so that the number is in force.
 	MaxDeliveries uint32
 
 	PoisonPolicy PoisonPolicy
@@ -1468,7 +1476,8 @@ type CreateSubscriptionRequest struct {
 	// Only with Steps: a handler gets its timer before each message of the group that was stored at
 	// or after the due time, also in a backlog. So the timer's message can come ahead of its place,
 	// with a higher sequence than the next message has. Its time stamp is its due time. Without the
-	// setting, that happens only while a group has about 768 fired and pending timers.
+	// setting, that happens only while a group has about 768 fired and pending timers. It is the
+	// default, so false counts only if the request names this field.
 	TimersInOrder bool
 
 	// The policy applies when a message has failed for this long, and no longer after MaxDeliveries
@@ -1477,8 +1486,8 @@ type CreateSubscriptionRequest struct {
 	// names this field or MaxDeliveries.
 	RetryFor time.Duration
 
-	// Retention does not wait for unsettled messages that are older than this many milliseconds,
-	// even if their group is parked. Those that it removes count as lost. 0: see RetainUnread. Not
+	// Retention does not wait for unsettled messages that are older than this, even if their group
+	// is parked. Those that it removes count as lost. At least a second; 0: it waits for ever. Not
 	// with Steps or RetainUnread.
 	ExpireAfter time.Duration
 }
@@ -1502,18 +1511,22 @@ type DeclareSubscriptionResponse struct {
 
 // AlterSubscriptionRequest is the request of [Client.AlterSubscription].
 type AlterSubscriptionRequest struct {
-	// Topic and name of the subscription, and the new values. 0 means the default.
+	// Topic and name of the subscription, and the new values.
 	Subscription *CreateSubscriptionRequest
 
 	// The settings to change, by the names of their fields, such as `lease_ms`. All but the start
-	// and `steps` can be changed. The others stay as they are, but the policy PARK removes the
-	// dead-letter topic.
+	// and `steps` can be changed. The others stay as they are, with three exceptions. The policy
+	// PARK removes the dead-letter topic. `max_deliveries` alone turns `retry_for_ms` off. Each of
+	// `retain_unread` and `expire_after_ms` replaces the other.
 	Changed []string
 
 	// Who asks and why, each up to 256 bytes. The broker stores them with the action.
 	Who string
 
 	Why string
+
+	// Further settings to change. They get the values that a new subscription would get.
+	Defaults []string
 }
 
 // AlterSubscriptionResponse is the response of [Client.AlterSubscription].
@@ -1568,7 +1581,7 @@ type SubscriptionInfo struct {
 
 	RetryFor time.Duration
 
-	// If it is above 0, RetainUnread is false.
+	// Only without RetainUnread. 0 then stands for the topic's retention.
 	ExpireAfter time.Duration
 }
 
@@ -2316,7 +2329,11 @@ type RemoveNodeRequest struct {
 type RemoveNodeResponse struct{}
 
 // FinishUpgradeRequest is the request of [Client.FinishUpgrade].
-type FinishUpgradeRequest struct{}
+type FinishUpgradeRequest struct {
+	// Finish even if a subscription holds its topic back, or if that is not known. Otherwise the
+	// call fails then, and names those subscriptions.
+	AcceptBacklogs bool
+}
 
 // FinishUpgradeResponse is the response of [Client.FinishUpgrade].
 type FinishUpgradeResponse struct {

@@ -1760,10 +1760,12 @@ type PreviewRetentionRequest struct {
 	// The topic's limits after the change, as in TopicInfo. 0: no limit.
 	RetentionMs    uint64 `protobuf:"varint,2,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
 	RetentionBytes uint64 `protobuf:"varint,3,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
-	// A subscription that gives up `retain_unread` with the change. Empty: none.
+	// A subscription that gives up messages after the change. Empty: none.
 	Subscription string `protobuf:"bytes,4,opt,name=subscription,proto3" json:"subscription,omitempty"`
-	// The change deletes that subscription, so retention does not wait for its groups either.
-	Deleted       bool `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// The change deletes that subscription, so retention waits for none of its messages.
+	Deleted bool `protobuf:"varint,5,opt,name=deleted,proto3" json:"deleted,omitempty"`
+	// The age at which that subscription gives up a message. 0: the topic's retention.
+	ExpireAfterMs uint64 `protobuf:"varint,6,opt,name=expire_after_ms,json=expireAfterMs,proto3" json:"expire_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1833,12 +1835,22 @@ func (x *PreviewRetentionRequest) GetDeleted() bool {
 	return false
 }
 
+func (x *PreviewRetentionRequest) GetExpireAfterMs() uint64 {
+	if x != nil {
+		return x.ExpireAfterMs
+	}
+	return 0
+}
+
 type PreviewRetentionResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Stored messages that would be removed.
 	Messages uint64 `protobuf:"varint,1,opt,name=messages,proto3" json:"messages,omitempty"`
 	// The subscriptions that have not settled some of them.
-	Unsettled     []*UnsettledMessages `protobuf:"bytes,2,rep,name=unsettled,proto3" json:"unsettled,omitempty"`
+	Unsettled []*UnsettledMessages `protobuf:"bytes,2,rep,name=unsettled,proto3" json:"unsettled,omitempty"`
+	// The subscriptions whose unsettled messages would hold back the whole size limit of a partition.
+	// That partition would refuse producers with BACKLOG_FULL.
+	FullBacklogs  []string `protobuf:"bytes,3,rep,name=full_backlogs,json=fullBacklogs,proto3" json:"full_backlogs,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1883,6 +1895,13 @@ func (x *PreviewRetentionResponse) GetMessages() uint64 {
 func (x *PreviewRetentionResponse) GetUnsettled() []*UnsettledMessages {
 	if x != nil {
 		return x.Unsettled
+	}
+	return nil
+}
+
+func (x *PreviewRetentionResponse) GetFullBacklogs() []string {
+	if x != nil {
+		return x.FullBacklogs
 	}
 	return nil
 }
@@ -2683,16 +2702,18 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x17\n" +
 	"\atime_ms\x18\x03 \x01(\x04R\x06timeMs\",\n" +
 	"\x12FindOffsetResponse\x12\x16\n" +
-	"\x06offset\x18\x01 \x01(\x04R\x06offset\"\xb9\x01\n" +
+	"\x06offset\x18\x01 \x01(\x04R\x06offset\"\xe1\x01\n" +
 	"\x17PreviewRetentionRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12!\n" +
 	"\fretention_ms\x18\x02 \x01(\x04R\vretentionMs\x12'\n" +
 	"\x0fretention_bytes\x18\x03 \x01(\x04R\x0eretentionBytes\x12\"\n" +
 	"\fsubscription\x18\x04 \x01(\tR\fsubscription\x12\x18\n" +
-	"\adeleted\x18\x05 \x01(\bR\adeleted\"t\n" +
+	"\adeleted\x18\x05 \x01(\bR\adeleted\x12&\n" +
+	"\x0fexpire_after_ms\x18\x06 \x01(\x04R\rexpireAfterMs\"\x99\x01\n" +
 	"\x18PreviewRetentionResponse\x12\x1a\n" +
 	"\bmessages\x18\x01 \x01(\x04R\bmessages\x12<\n" +
-	"\tunsettled\x18\x02 \x03(\v2\x1e.seriatim.v1.UnsettledMessagesR\tunsettled\"S\n" +
+	"\tunsettled\x18\x02 \x03(\v2\x1e.seriatim.v1.UnsettledMessagesR\tunsettled\x12#\n" +
+	"\rfull_backlogs\x18\x03 \x03(\tR\ffullBacklogs\"S\n" +
 	"\x11UnsettledMessages\x12\"\n" +
 	"\fsubscription\x18\x01 \x01(\tR\fsubscription\x12\x1a\n" +
 	"\bmessages\x18\x02 \x01(\x04R\bmessages\"\xb6\x01\n" +

@@ -191,6 +191,9 @@ const (
 	// RESOURCE_EXHAUSTED, retryable. Unsettled messages keep the partition at its size limit, or
 	// beyond its retention while disk space is low. The message names the subscription and the group.
 	ErrorCode_ERROR_CODE_BACKLOG_FULL ErrorCode = 68
+	// FAILED_PRECONDITION. The change has a consequence that the request has not accepted. The message
+	// says which.
+	ErrorCode_ERROR_CODE_CONFIRMATION_NEEDED ErrorCode = 69
 )
 
 // Enum value maps for ErrorCode.
@@ -264,6 +267,7 @@ var (
 		66: "ERROR_CODE_REFUSED",
 		67: "ERROR_CODE_READ_RESET",
 		68: "ERROR_CODE_BACKLOG_FULL",
+		69: "ERROR_CODE_CONFIRMATION_NEEDED",
 	}
 	ErrorCode_value = map[string]int32{
 		"ERROR_CODE_UNSPECIFIED":             0,
@@ -334,6 +338,7 @@ var (
 		"ERROR_CODE_REFUSED":                 66,
 		"ERROR_CODE_READ_RESET":              67,
 		"ERROR_CODE_BACKLOG_FULL":            68,
+		"ERROR_CODE_CONFIRMATION_NEEDED":     69,
 	}
 )
 
@@ -368,7 +373,7 @@ var File_seriatim_v1_errors_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\n" +
-	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\xdc\x10\n" +
+	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\x80\x11\n" +
 	"\tErrorCode\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aERROR_CODE_INVALID_REQUEST\x10\x01\x12\x1e\n" +
@@ -438,7 +443,8 @@ const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\x13ERROR_CODE_INTERNAL\x10@\x12\x16\n" +
 	"\x12ERROR_CODE_REFUSED\x10B\x12\x19\n" +
 	"\x15ERROR_CODE_READ_RESET\x10C\x12\x1b\n" +
-	"\x17ERROR_CODE_BACKLOG_FULL\x10D\"\x04\bA\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x17ERROR_CODE_BACKLOG_FULL\x10D\x12\"\n" +
+	"\x1eERROR_CODE_CONFIRMATION_NEEDED\x10E\"\x04\bA\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_errors_proto_rawDescOnce sync.Once

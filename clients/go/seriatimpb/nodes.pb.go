@@ -553,9 +553,12 @@ func (*RemoveNodeResponse) Descriptor() ([]byte, []int) {
 }
 
 type FinishUpgradeRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Finish even if a subscription holds its topic back, or if that is not known. Otherwise the call
+	// fails then, and names those subscriptions.
+	AcceptBacklogs bool `protobuf:"varint,1,opt,name=accept_backlogs,json=acceptBacklogs,proto3" json:"accept_backlogs,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *FinishUpgradeRequest) Reset() {
@@ -586,6 +589,13 @@ func (x *FinishUpgradeRequest) ProtoReflect() protoreflect.Message {
 // Deprecated: Use FinishUpgradeRequest.ProtoReflect.Descriptor instead.
 func (*FinishUpgradeRequest) Descriptor() ([]byte, []int) {
 	return file_seriatim_v1_nodes_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *FinishUpgradeRequest) GetAcceptBacklogs() bool {
+	if x != nil {
+		return x.AcceptBacklogs
+	}
+	return false
 }
 
 type FinishUpgradeResponse struct {
@@ -853,8 +863,9 @@ const file_seriatim_v1_nodes_proto_rawDesc = "" +
 	"\x11DrainNodeResponse\"#\n" +
 	"\x11RemoveNodeRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\rR\x02id\"\x14\n" +
-	"\x12RemoveNodeResponse\"\x16\n" +
-	"\x14FinishUpgradeRequest\"<\n" +
+	"\x12RemoveNodeResponse\"?\n" +
+	"\x14FinishUpgradeRequest\x12'\n" +
+	"\x0faccept_backlogs\x18\x01 \x01(\bR\x0eacceptBacklogs\"<\n" +
 	"\x15FinishUpgradeResponse\x12#\n" +
 	"\rfeature_level\x18\x01 \x01(\rR\ffeatureLevel\"`\n" +
 	"\x15RecoverClusterRequest\x12\x1d\n" +

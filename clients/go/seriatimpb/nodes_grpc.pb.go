@@ -46,6 +46,8 @@ type NodesClient interface {
 	// NOT_FOUND: UNKNOWN_NODE.
 	RemoveNode(ctx context.Context, in *RemoveNodeRequest, opts ...grpc.CallOption) (*RemoveNodeResponse, error)
 	// Raises the cluster's feature level. After this, nodes can't return to an earlier version.
+	// Level 11 turns on `retain_unread` for all subscriptions but those of SQS queues.
+	// FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
 	FinishUpgrade(ctx context.Context, in *FinishUpgradeRequest, opts ...grpc.CallOption) (*FinishUpgradeResponse, error)
 	// Continues each shard that has lost its majority from its best surviving replica, and removes
 	// the lost nodes. THIS CAN LOSE ACKNOWLEDGED MESSAGES. All other nodes must answer.
@@ -140,6 +142,8 @@ type NodesServer interface {
 	// NOT_FOUND: UNKNOWN_NODE.
 	RemoveNode(context.Context, *RemoveNodeRequest) (*RemoveNodeResponse, error)
 	// Raises the cluster's feature level. After this, nodes can't return to an earlier version.
+	// Level 11 turns on `retain_unread` for all subscriptions but those of SQS queues.
+	// FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
 	FinishUpgrade(context.Context, *FinishUpgradeRequest) (*FinishUpgradeResponse, error)
 	// Continues each shard that has lost its majority from its best surviving replica, and removes
 	// the lost nodes. THIS CAN LOSE ACKNOWLEDGED MESSAGES. All other nodes must answer.

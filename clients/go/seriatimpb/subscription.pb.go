@@ -1603,7 +1603,8 @@ type CreateSubscriptionRequest struct {
 	StartOffset uint64 `protobuf:"varint,4,opt,name=start_offset,json=startOffset,proto3" json:"start_offset,omitempty"`
 	// Only with SUBSCRIPTION_START_TIME; milliseconds since 1970-01-01 UTC.
 	StartTimeMs uint64 `protobuf:"varint,5,opt,name=start_time_ms,json=startTimeMs,proto3" json:"start_time_ms,omitempty"`
-	// Failures of a message after which the policy applies, 1 to 1,000; 0: 5.
+	// Failures of a message after which the policy applies, 1 to 1,000; 0: 5. A request that names
+	// this field without `retry_for_ms` turns that off, so that the number is in force.
 	MaxDeliveries uint32       `protobuf:"varint,6,opt,name=max_deliveries,json=maxDeliveries,proto3" json:"max_deliveries,omitempty"`
 	PoisonPolicy  PoisonPolicy `protobuf:"varint,7,opt,name=poison_policy,json=poisonPolicy,proto3,enum=seriatim.v1.PoisonPolicy" json:"poison_policy,omitempty"`
 	// An existing topic other than this one; required with POISON_POLICY_SKIP, else empty.
@@ -1629,15 +1630,16 @@ type CreateSubscriptionRequest struct {
 	// Only with `steps`: a handler gets its timer before each message of the group that was stored at
 	// or after the due time, also in a backlog. So the timer's message can come ahead of its place,
 	// with a higher sequence than the next message has. Its time stamp is its due time. Without the
-	// setting, that happens only while a group has about 768 fired and pending timers.
+	// setting, that happens only while a group has about 768 fired and pending timers. It is the
+	// default, so false counts only if the request names this field.
 	TimersInOrder bool `protobuf:"varint,15,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	// The policy applies when a message has failed for this many milliseconds, and no longer after
 	// `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
 	// spread at random. 0: off; 2^53 - 1: for ever. A new subscription gets an hour, unless the
 	// request names this field or `max_deliveries`.
 	RetryForMs uint64 `protobuf:"varint,16,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
-	// Retention does not wait for unsettled messages that are older than this many milliseconds, even
-	// if their group is parked. Those that it removes count as lost. 0: see `retain_unread`. Not with
+	// Retention does not wait for unsettled messages that are older than this, even if their group is
+	// parked. Those that it removes count as lost. At least a second; 0: it waits for ever. Not with
 	// `steps` or `retain_unread`.
 	ExpireAfterMs uint64 `protobuf:"varint,17,opt,name=expire_after_ms,json=expireAfterMs,proto3" json:"expire_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1972,15 +1974,18 @@ func (x *DeclareSubscriptionResponse) GetReport() *DeclarationReport {
 
 type AlterSubscriptionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Topic and name of the subscription, and the new values. 0 means the default.
+	// Topic and name of the subscription, and the new values.
 	Subscription *CreateSubscriptionRequest `protobuf:"bytes,1,opt,name=subscription,proto3" json:"subscription,omitempty"`
 	// The settings to change, by the names of their fields, such as `lease_ms`. All but the start and
-	// `steps` can be changed. The others stay as they are, but the policy PARK removes the
-	// dead-letter topic.
+	// `steps` can be changed. The others stay as they are, with three exceptions. The policy PARK
+	// removes the dead-letter topic. `max_deliveries` alone turns `retry_for_ms` off. Each of
+	// `retain_unread` and `expire_after_ms` replaces the other.
 	Changed []string `protobuf:"bytes,2,rep,name=changed,proto3" json:"changed,omitempty"`
 	// Who asks and why, each up to 256 bytes. The broker stores them with the action.
-	Who           string `protobuf:"bytes,3,opt,name=who,proto3" json:"who,omitempty"`
-	Why           string `protobuf:"bytes,4,opt,name=why,proto3" json:"why,omitempty"`
+	Who string `protobuf:"bytes,3,opt,name=who,proto3" json:"who,omitempty"`
+	Why string `protobuf:"bytes,4,opt,name=why,proto3" json:"why,omitempty"`
+	// Further settings to change. They get the values that a new subscription would get.
+	Defaults      []string `protobuf:"bytes,5,rep,name=defaults,proto3" json:"defaults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2041,6 +2046,13 @@ func (x *AlterSubscriptionRequest) GetWhy() string {
 		return x.Why
 	}
 	return ""
+}
+
+func (x *AlterSubscriptionRequest) GetDefaults() []string {
+	if x != nil {
+		return x.Defaults
+	}
+	return nil
 }
 
 type AlterSubscriptionResponse struct {
@@ -2114,7 +2126,7 @@ type SubscriptionInfo struct {
 	EmitsTo       []string `protobuf:"bytes,18,rep,name=emits_to,json=emitsTo,proto3" json:"emits_to,omitempty"`
 	TimersInOrder bool     `protobuf:"varint,19,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	RetryForMs    uint64   `protobuf:"varint,20,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
-	// If it is above 0, `retain_unread` is false.
+	// Only without `retain_unread`. 0 then stands for the topic's retention.
 	ExpireAfterMs uint64 `protobuf:"varint,21,opt,name=expire_after_ms,json=expireAfterMs,proto3" json:"expire_after_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -6253,12 +6265,13 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"first_only\x18\x04 \x01(\bR\tfirstOnly\"\x98\x01\n" +
 	"\x1bDeclareSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\x126\n" +
-	"\x06report\x18\x02 \x01(\v2\x1e.seriatim.v1.DeclarationReportR\x06report\"\xa4\x01\n" +
+	"\x06report\x18\x02 \x01(\v2\x1e.seriatim.v1.DeclarationReportR\x06report\"\xc0\x01\n" +
 	"\x18AlterSubscriptionRequest\x12J\n" +
 	"\fsubscription\x18\x01 \x01(\v2&.seriatim.v1.CreateSubscriptionRequestR\fsubscription\x12\x18\n" +
 	"\achanged\x18\x02 \x03(\tR\achanged\x12\x10\n" +
 	"\x03who\x18\x03 \x01(\tR\x03who\x12\x10\n" +
-	"\x03why\x18\x04 \x01(\tR\x03why\"^\n" +
+	"\x03why\x18\x04 \x01(\tR\x03why\x12\x1a\n" +
+	"\bdefaults\x18\x05 \x03(\tR\bdefaults\"^\n" +
 	"\x19AlterSubscriptionResponse\x12A\n" +
 	"\fsubscription\x18\x01 \x01(\v2\x1d.seriatim.v1.SubscriptionInfoR\fsubscription\"\xd2\x05\n" +
 	"\x10SubscriptionInfo\x12\x14\n" +

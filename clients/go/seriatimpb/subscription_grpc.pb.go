@@ -79,15 +79,17 @@ type SubscriptionsClient interface {
 	// the call compares the named settings with it, and reports the differences. It adds the topics
 	// of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
 	//   - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
-	//     subscription has another start or other `steps`, also if these are not named; if it lacks
-	//     `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
-	//   - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
-	//     `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
-	//     fails for other named `steps`. With nothing to change, any right on the topic is enough.
+	//     subscription has another start or other `steps`, also if these are not named; if it gives up
+	//     messages earlier than the request says; if it lacks `timers_in_order`; or if it skips where
+	//     the request parks or retries.
+	//   - With `ensure`, it raises `max_deliveries`, `retry_for_ms`, `lease_ms` and `expire_after_ms`,
+	//     turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the
+	//     start, and fails for other named `steps`. With nothing to change, any right on the topic is
+	//     enough.
 	//
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
 	// SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-	// UNAVAILABLE: NOT_READY.
+	// UNAVAILABLE: NOT_READY. UNIMPLEMENTED: UNSUPPORTED (`expire_after_ms` at feature level 10).
 	DeclareSubscription(ctx context.Context, in *DeclareSubscriptionRequest, opts ...grpc.CallOption) (*DeclareSubscriptionResponse, error)
 	// For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
 	// any settings but another start or other `steps`, and only names the differences in `hint`.
@@ -472,15 +474,17 @@ type SubscriptionsServer interface {
 	// the call compares the named settings with it, and reports the differences. It adds the topics
 	// of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
 	//   - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
-	//     subscription has another start or other `steps`, also if these are not named; if it lacks
-	//     `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
-	//   - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
-	//     `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
-	//     fails for other named `steps`. With nothing to change, any right on the topic is enough.
+	//     subscription has another start or other `steps`, also if these are not named; if it gives up
+	//     messages earlier than the request says; if it lacks `timers_in_order`; or if it skips where
+	//     the request parks or retries.
+	//   - With `ensure`, it raises `max_deliveries`, `retry_for_ms`, `lease_ms` and `expire_after_ms`,
+	//     turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the
+	//     start, and fails for other named `steps`. With nothing to change, any right on the topic is
+	//     enough.
 	//
 	// INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
 	// SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-	// UNAVAILABLE: NOT_READY.
+	// UNAVAILABLE: NOT_READY. UNIMPLEMENTED: UNSUPPORTED (`expire_after_ms` at feature level 10).
 	DeclareSubscription(context.Context, *DeclareSubscriptionRequest) (*DeclareSubscriptionResponse, error)
 	// For clients of 0.2.0; use DeclareSubscription. This call accepts an existing subscription with
 	// any settings but another start or other `steps`, and only names the differences in `hint`.

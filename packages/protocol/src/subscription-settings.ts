@@ -9,7 +9,7 @@ export const SUBSCRIPTION_SETTINGS = {
     min: 1,
     max: 1_000,
     option: '--max-deliveries <n>',
-    help: 'how often a message can fail before --poison applies (default: 5)',
+    help: 'how often a message can fail before --poison applies; turns --retry-for off, unless you give both',
   },
   poisonPolicy: {
     words: ['park', 'skip'],
@@ -29,11 +29,13 @@ export const SUBSCRIPTION_SETTINGS = {
   },
   retainUnread: {
     option: '--retain-unread',
-    help: 'keep messages until they are settled, even if retention would remove them',
+    help: 'let retention wait until messages are settled, as in a new subscription',
   },
   expireAfterMs: {
+    min: 1_000,
+    max: 9_007_199_254_740_991,
     option: '--expire-after <time>',
-    help: 'let retention remove unsettled messages that are older than this (0: never)',
+    help: 'let retention remove unsettled messages that are older than this; 0 means never, as in a new subscription',
   },
   backoffMs: {
     default: 1_000,
@@ -50,7 +52,7 @@ export const SUBSCRIPTION_SETTINGS = {
   },
   retryForMs: {
     option: '--retry-for <time>',
-    help: 'retry a failed message for this long, or forever, in place of --max-deliveries (0: off)',
+    help: 'retry a failed message for this long, or forever; --max-deliveries then counts only crashes (default: 1h; 0: off)',
   },
   emitsTo: {
     option: '--emits-to <topics>',
@@ -58,7 +60,7 @@ export const SUBSCRIPTION_SETTINGS = {
   },
   timersInOrder: {
     option: '--timers-in-order',
-    help: 'with steps: a handler gets its timer before the messages that were stored after it was due',
+    help: 'with steps: a handler gets its timer before the messages that were stored after it was due, as in a new subscription',
   },
 } as const;
 

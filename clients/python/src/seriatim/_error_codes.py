@@ -180,6 +180,8 @@ class ErrorCode(StrEnum):
     """Unsettled messages keep the partition at its size limit, or beyond its retention while
     disk space is low. The message names the subscription and the group.
     """
+    CONFIRMATION_NEEDED = "CONFIRMATION_NEEDED"
+    """The change has a consequence that the request has not accepted. The message says which."""
     INVALID_ARGUMENT = "INVALID_ARGUMENT"
     """The arguments of a call are wrong."""
     CLOSED = "CLOSED"

@@ -7,12 +7,13 @@ import type { BackupAnswers } from '../backup/service.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { type ActionControls, runAction, runRecovery } from './action.ts';
 import { BACKUP_WATCH_HANDLERS } from './admin/backup-watch.ts';
-import { catchUpAll, serveCatchUp } from './admin/catch-up-all.ts';
+import { serveCatchUp } from './admin/catch-up-all.ts';
 import { SUBSCRIPTION_DECLARATION_HANDLERS } from './admin/declaration/subscription.ts';
 import { TOPIC_DECLARATION_HANDLERS } from './admin/declaration/topic.ts';
 import { deleteGroup } from './admin/delete-group.ts';
 import { DESCRIBE_HANDLERS } from './admin/describe.ts';
 import { discardDamagedGroups } from './admin/discard-damaged.ts';
+import { finishUpgrade } from './admin/finish-upgrade.ts';
 import { GROUP_HANDLERS, parkedGroups } from './admin/groups.ts';
 import { MOVE_HANDLERS } from './admin/operations.ts';
 import { maySee, OverviewService } from './admin/overview-service.ts';
@@ -188,12 +189,7 @@ const HANDLERS: Handlers<
   DrainNode: ({ nodes }, { id, cancel }, deadline) =>
     nodes.setState(id, cancel ? 'active' : 'draining', deadline).then(() => ({})),
   RemoveNode: ({ nodes }, { id }, deadline) => nodes.setState(id, 'leaving', deadline).then(() => ({})),
-  FinishUpgrade: async (context, _request, deadline) => {
-    const featureLevel = await context.nodes.finishUpgrade(deadline);
-    // Programs may use the new level at once, through any node.
-    await catchUpAll(context, deadline);
-    return { featureLevel };
-  },
+  FinishUpgrade: finishUpgrade,
   RecoverCluster: ({ nodes }, request, deadline) => nodes.recover(request, deadline),
 
   // The service BackupWatch.

@@ -4,6 +4,7 @@ import type { Index } from '@seriatim/raft';
 import { isExpected } from '../meta/backup-record.ts';
 import { form } from '../meta/commands/nodes.ts';
 import { readImage } from '../meta/image.ts';
+import { FLOOR_LEVEL } from '../meta/levels.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
 import { placedPartitions, type TopicRecord, withoutHome } from '../meta/model.ts';
 import { type Labels, placeReplicas } from '../meta/placement.ts';
@@ -90,6 +91,7 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
     );
   tables.generationOffset = old.generationOffset;
   tables.isRestored = true;
+  if (old.featureLevel > FLOOR_LEVEL) tables.restoredLevel = old.featureLevel;
   tables.access = old.access;
   // The new nodes count their starts from 1, so their audit events would look like repeated ones.
   tables.access.batches.clear();

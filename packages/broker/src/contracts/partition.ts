@@ -138,6 +138,8 @@ export interface RetentionChange {
 export interface RetentionPreview {
   readonly messages: number;
   readonly unsettled: readonly { readonly subscription: SubscriptionId; readonly messages: number }[];
+  /** Those for which the partition would refuse producers. A node of 0.2.0 leaves it out. */
+  readonly fullBacklogs?: readonly SubscriptionId[];
 }
 
 /** A group's time in one partition, from one move to the next. */

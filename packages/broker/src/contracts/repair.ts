@@ -28,6 +28,8 @@ export interface SubscriptionFigures
   readonly stuck?: StuckGroups | undefined;
   /** Absent if retention waits for no message of the subscription. */
   readonly kept?: KeptMessages | undefined;
+  /** True if a leader has not looked for those messages yet. */
+  readonly keptUnknown?: boolean | undefined;
   readonly stuckSend?: StuckSend | undefined;
 }
 

@@ -36,6 +36,7 @@ export function subscriptionFault(name: string, settings: SubscriptionSettings):
     settingFault('longest back-off in milliseconds', backoffMaxMilliseconds, longest) ??
     rangeFault('time of retries in milliseconds', settings.retryForMilliseconds ?? 0, 0, RETRY_FOREVER) ??
     rangeFault('number of topics to emit to', settings.emitsTo?.length ?? 0, 0, EMIT_TOPICS_MAX) ??
+    expiryFault(settings) ??
     policyFault(settings)
   );
 }
@@ -54,6 +55,19 @@ export function actorOf({ who, why }: Actor): Actor {
   const bytes = Math.max(Buffer.byteLength(who), Buffer.byteLength(why));
   if (bytes <= ACTOR_BYTES_MAX) return { who, why };
   throw new RefusalError('INVALID_REQUEST', `who or why has ${bytes} bytes; allowed are ${ACTOR_BYTES_MAX}`);
+}
+
+/** Says what is wrong with the age at which a subscription gives up messages; null if nothing is. */
+export function expiryFault({
+  expireAfterMilliseconds: age,
+  retainUnread,
+  steps,
+}: Pick<SubscriptionSettings, 'expireAfterMilliseconds' | 'retainUnread' | 'steps'>): string | null {
+  if (!age) return null;
+  if (steps)
+    return "a subscription with steps needs all messages for its states, so it can't have expire_after";
+  if (retainUnread) return 'expire_after contradicts retain_unread, which waits for ever; give one of them';
+  return settingFault('expiry in milliseconds', age, SUBSCRIPTION_SETTINGS.expireAfterMs);
 }
 
 function policyFault({ poisonPolicy, deadLetterTopic }: SubscriptionSettings): string | null {

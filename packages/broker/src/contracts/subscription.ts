@@ -67,6 +67,9 @@ export interface SubscriptionSettings {
   readonly retryForMilliseconds?: number;
 }
 
+/** The subscription of an SQS queue. It gives up messages at the queue's retention. */
+export const SQS_SUBSCRIPTION = 'sqs';
+
 /** The `retryForMilliseconds` that never ends. */
 export const RETRY_FOREVER: number = Number.MAX_SAFE_INTEGER;
 

@@ -102,6 +102,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     membership: tables.membership,
     generationOffset: tables.generationOffset,
     isRestored: tables.isRestored,
+    restoredLevel: tables.restoredLevel,
     next,
     access: tables.access.document(),
     fences: tables.fences.document(),
@@ -143,6 +144,7 @@ function readDocument(document: Document): MetaTables {
   tables.metaReplicas = document.metaReplicas;
   tables.generationOffset = document.generationOffset;
   tables.isRestored = document.isRestored;
+  tables.restoredLevel = document.restoredLevel;
   tables.termStarts = document.termStarts ?? [];
   tables.confirmedEpoch = document.confirmedEpoch ?? 0;
   tables.appliedTerm = document.appliedTerm;

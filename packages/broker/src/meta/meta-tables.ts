@@ -60,6 +60,8 @@ export class MetaTables {
   generationOffset: number | undefined;
   /** Set by a restore, until the first node has registered and raised the fencing tokens. */
   isRestored: true | undefined;
+  /** The feature level of the backup that this cluster comes from, if it was above the floor. */
+  restoredLevel: number | undefined;
   /**
    * The route epochs at which the terms of the meta shard began, in rising order. No route has
    * them. None expires, because a partition without a leader may ask for one at any later time.

@@ -16,6 +16,7 @@ import { notesTerms } from './earlier/replay.ts';
 import { executeCommand, type MetaCommand, type MetaResult } from './execute.ts';
 import type { FenceTable } from './fence-table.ts';
 import { readImage, writeImage } from './image.ts';
+import { FEATURE_LEVEL, FLOOR_LEVEL } from './levels.ts';
 import type { Membership } from './membership.ts';
 import { MetaTables, type ShardOwner } from './meta-tables.ts';
 import {
@@ -270,6 +271,14 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   /** True from a restore until the fencing tokens are raised. */
   get isRestored(): boolean {
     return this.#tables.isRestored === true;
+  }
+  /**
+   * The level at which this cluster begins, once its nodes have registered. A restored one keeps
+   * that of its backup, because only an operator finishes an upgrade.
+   */
+  get firstLevel(): number {
+    const { generationOffset, restoredLevel = FLOOR_LEVEL } = this.#tables;
+    return generationOffset === undefined ? FEATURE_LEVEL : restoredLevel;
   }
   /** Changes with each recovery and each restore. */
   get history(): string {

@@ -17,7 +17,7 @@ import { pause } from '../runtime/deadline.ts';
 import { httpAttempt } from './attempt-header.ts';
 import { type BodySize, discardBody, jsonSizeOf, readBody, valueSizeOf } from './http-body.ts';
 import { serveEvents } from './http-events.ts';
-import { jsonRequestOf } from './http-json-request.ts';
+import { type JsonSubscription, jsonRequestOf } from './http-json-request.ts';
 import { serveCall, serveSend, serveState, statusOfCall } from './http-messages.ts';
 import { HttpPresence } from './http-presence.ts';
 import {
@@ -90,9 +90,16 @@ export class HttpApi {
       const deadline = clock.now() + CALL_MILLISECONDS;
       const confirmWaiting = this.#presence.confirmationOf(request.socket);
       const attempt = httpAttempt(request);
+      const controls = { confirmWaiting, attempt };
+      if (name === 'CreateSubscription' && (given as JsonSubscription).named.length > 0) {
+        // Only a declaration can name a false or a 0.
+        const { named, ...subscription } = given as JsonSubscription;
+        const declaration = { subscription, named, ensure: false, firstOnly: false };
+        await api.answer('DeclareSubscription', caller, declaration, deadline, controls);
+      }
       const answer = await (name === 'OrderedProduce'
         ? api.produce(name, caller, given as Buffer, deadline, attempt)
-        : api.answer(name, caller, given as never, deadline, { confirmWaiting, attempt }));
+        : api.answer(name, caller, given as never, deadline, controls));
       await this.#refuseRiskyDifference(name, caller, given, answer, deadline);
       sendAnswer(response, name, answer);
     }).catch(async (error: unknown) => {

@@ -2,8 +2,11 @@
 import type { IncomingMessage } from 'node:http';
 import {
   type CallRequest,
+  type CreateSubscriptionRequest,
+  type DeclareSubscriptionRequest,
   type ListWaitingGroupsRequest,
   type MethodName,
+  protoName,
   RefusalError,
   requestFromJson,
 } from '@seriatim/protocol';
@@ -40,6 +43,9 @@ interface ProduceJson {
   readonly messages?: readonly { readonly messageGroup?: string | null }[] | null;
 }
 
+/** What {@link jsonRequestOf} gives for CreateSubscription. `named` is as in a declaration. */
+export type JsonSubscription = CreateSubscriptionRequest & Pick<DeclareSubscriptionRequest, 'named'>;
+
 /** Reads the request for a call from its body. Throws INVALID_REQUEST or INVALID_GROUP. */
 export function jsonRequestOf(name: MethodName, request: IncomingMessage, body: Buffer): unknown {
   if (/\?./.test(request.url ?? '')) throw invalid('this call takes no query; put its fields into the body');
@@ -50,11 +56,22 @@ export function jsonRequestOf(name: MethodName, request: IncomingMessage, body: 
     if (value === undefined || value === null)
       throw invalid(`${field} is missing; give it, also if it is 0 or empty`);
   if (name === 'ListWaitingGroups') return withAllKinds(given as ListWaitingGroupsRequest, JSON.parse(json));
+  if (name === 'DeclareSubscription') {
+    const declaration = given as DeclareSubscriptionRequest;
+    return { ...declaration, named: [...declaration.named, ...turnedOffIn(JSON.parse(json).subscription)] };
+  }
+  if (name === 'CreateSubscription') return { ...(given as object), named: turnedOffIn(JSON.parse(json)) };
   const key = name === 'Call' || name === 'OrderedProduce' ? idempotencyKeyOf(request) : null;
   if (key === null) return given;
   if (name === 'Call') return callWithId(given as CallRequest, key);
   return requestFromJson(name, JSON.stringify(produceWithIds(JSON.parse(json), key)));
 }
+
+/** These settings are on in a new subscription. Unlike protobuf, JSON names a false or a 0 itself. */
+const turnedOffIn = (subscription: Json | null | undefined): string[] =>
+  ['retainUnread', 'retryForMs', 'timersInOrder']
+    .filter((field) => subscription?.[field] === false || subscription?.[field] === 0)
+    .map(protoName);
 
 /** An empty group is often a missing id. Unlike protobuf, JSON tells it from a missing field. */
 function refuseEmptyGroup({ group }: { readonly group?: string | null }): void {

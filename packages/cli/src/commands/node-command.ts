@@ -1,9 +1,10 @@
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ClusterAdmin } from '@seriatim/client';
+import { type ClusterAdmin, SeriatimError } from '@seriatim/client';
 import type { ListNodesResponse, NodeDetails, RecoveredShardInfo } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
 import { callOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, UsageError } from '../options/usage.ts';
+import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
 import { UNKNOWN } from '../output/figures.ts';
 import { type Columns, prose, writeSummary, writeTable } from '../output/table.ts';
 import { note, Progress, type Terminal, writeJson } from '../output/terminal.ts';
@@ -108,25 +109,25 @@ export function changeNodes(
 }
 
 /** `cluster upgrade`. */
-export function upgradeCluster(
+export async function upgradeCluster(
   terminal: Terminal,
-  options: CommonOptions & { readonly finish?: boolean },
+  options: CommonOptions & ConfirmOptions & { readonly finish?: boolean },
 ): Promise<void> {
   if (!options.finish) return listNodes(terminal, options);
-  return withAdmin(options, async (admin, call) => {
-    const { nodes } = await admin.nodes.list(call);
-    const featureLevel = await admin.cluster.finishUpgrade(call);
-    // A node of an earlier version knows no higher level, so it finds nothing to do.
-    const earlier = nodes.find((node) => node.featureLevel === featureLevel);
-    if (earlier !== undefined && nodes.some((node) => node.featureLevel > featureLevel))
-      throw new Error(`node ${earlier.id} runs an earlier version; upgrade it first`);
-    await say(
-      terminal,
-      options,
-      { featureLevel },
-      `The upgrade is finished. The feature level is ${featureLevel}.`,
-    );
+  const { nodes } = await withAdmin(options, (admin, call) => admin.nodes.list(call));
+  const finish = (acceptBacklogs: boolean): Promise<number> =>
+    withAdmin(options, (admin, call) => admin.cluster.finishUpgrade({ ...call, acceptBacklogs }));
+  const featureLevel = await finish(false).catch(async (error: unknown) => {
+    if (!(error instanceof SeriatimError) || error.code !== 'CONFIRMATION_NEEDED') throw error;
+    await confirm(terminal, options, () => error.message);
+    return finish(true);
   });
+  // A node of an earlier version knows no higher level, so it finds nothing to do.
+  const earlier = nodes.find((node) => node.featureLevel === featureLevel);
+  if (earlier !== undefined && nodes.some((node) => node.featureLevel > featureLevel))
+    throw new Error(`node ${earlier.id} runs an earlier version; upgrade it first`);
+  const text = `The upgrade is finished. The feature level is ${featureLevel}.`;
+  await say(terminal, options, { featureLevel }, text);
 }
 
 /** `cluster recover`. Returns false if a shard still has no majority. */

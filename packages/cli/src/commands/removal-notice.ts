@@ -1,7 +1,7 @@
 /** Says what a change of settings lets a topic remove or forget. Null means nothing. */
-import { type RetentionChange, SeriatimError } from '@seriatim/client';
+import { type RetentionChange, SeriatimError, type SubscriptionChanges } from '@seriatim/client';
 import type { DescribeTopicResponse } from '@seriatim/protocol';
-import { idWindowOf, type TopicSettings } from '@seriatim/protocol/settings';
+import { idWindowOf, readTimeOption, type TopicSettings } from '@seriatim/protocol/settings';
 import { count, span } from '@seriatim/protocol/words';
 import { detailCallOf, withAdmin } from '../options/clients.ts';
 import type { TopicOptions } from '../options/usage.ts';
@@ -30,16 +30,25 @@ export async function lowerLimitsText(
   return lines.length === 0 ? null : lines.join('\n');
 }
 
-/** For `subscription alter --no-retain-unread`. */
-export async function releaseText(options: TopicOptions, subscription: string): Promise<string | null> {
+/** For `subscription alter`: the subscription gives up messages at a lower age than before. */
+export async function earlierExpiryText(
+  options: TopicOptions,
+  subscription: string,
+  { retainUnread, expireAfter = 0 }: SubscriptionChanges,
+): Promise<string | null> {
+  // The node refuses an expiry with `retainUnread` or with steps, so there is nothing to ask.
+  if (retainUnread ?? expireAfter === 0) return null;
   const all = await withAdmin(options, (admin, call) => admin.subscriptions.list(options.topic, call));
-  if (all.find(({ name }) => name === subscription)?.retainUnread === false) return null;
+  const found = all.find(({ name }) => name === subscription);
+  if (found?.steps) return null;
   const described = await describe(options);
   const { retentionMs = 0, retentionBytes = 0 } = described.topic ?? {};
-  if (retentionMs + retentionBytes === 0 || !mayHaveMessages(described)) return null;
+  const age = readTimeOption(`${expireAfter}`) || retentionMs;
+  const before = found?.retainUnread === false ? (found.expireAfterMilliseconds ?? retentionMs) : 0;
+  if (!isLower(age, before) || retentionMs + retentionBytes === 0 || !mayHaveMessages(described)) return null;
   return [
-    `This lets retention remove messages that subscription ${subscription} has not settled.`,
-    ...(await previewLines(options, { retentionMs, retentionBytes, subscription })),
+    `This lets retention remove messages that subscription ${subscription} has not settled after ${span(age)}.`,
+    ...(await previewLines(options, { retentionMs, retentionBytes, subscription, expireAfter })),
   ].join('\n');
 }
 
@@ -77,7 +86,11 @@ async function previewLines(
   { retentionMs, ...change }: Omit<RetentionChange, 'topic' | 'retention'> & { readonly retentionMs: number },
 ): Promise<string[]> {
   try {
-    const { messages, unsettled } = await withAdmin(options, (admin) =>
+    const {
+      messages,
+      unsettled,
+      fullBacklogs = [],
+    } = await withAdmin(options, (admin) =>
       admin.topics.previewRetention(
         { ...change, topic: options.topic, retention: `${retentionMs}ms` },
         detailCallOf(options),
@@ -88,6 +101,10 @@ async function previewLines(
       ...unsettled.map(
         (one) =>
           `Subscription ${one.subscription} has not settled ${one.messages.toLocaleString('en')} of them.`,
+      ),
+      ...fullBacklogs.map(
+        (name) =>
+          `The unsettled messages of subscription ${name} fill the size limit, so the topic refuses producers with BACKLOG_FULL.`,
       ),
     ];
   } catch (error) {

@@ -8,7 +8,8 @@ import type {
   SubscriptionStart,
 } from '@seriatim/client';
 import type { PartitionLag, PartitionReset, SubscriptionAction } from '@seriatim/protocol';
-import { about, count, fromNow, removedText, size, span } from '@seriatim/protocol/words';
+import { timeOption } from '@seriatim/protocol/settings';
+import { about, count, fromNow, removedText, span } from '@seriatim/protocol/words';
 import { type ActorCommandOptions, actorOf, detailCallOf, say, withAdmin } from '../options/clients.ts';
 import { type CommonOptions, type TopicOptions, UsageError } from '../options/usage.ts';
 import { type ConfirmOptions, confirm } from '../output/confirmation.ts';
@@ -26,7 +27,7 @@ import {
 import { note, type Terminal, write, writeJson } from '../output/terminal.ts';
 import { commandText, withoutStack } from '../output/text.ts';
 import { noneText, noteRefused, type Outage, reading, unknownField } from './outage.ts';
-import { releaseText, subscriptionDeletionText } from './removal-notice.ts';
+import { earlierExpiryText, subscriptionDeletionText } from './removal-notice.ts';
 
 /** What a command on one subscription gets. */
 interface SubscriptionOptions extends TopicOptions, ActorCommandOptions, ConfirmOptions {
@@ -134,7 +135,16 @@ export async function createSubscription(
   const made = await withAdmin(options, (admin, call) =>
     admin.subscriptions.create({ topic, name, start, steps, ...settings }, call),
   );
-  noteKept(terminal, 'subscription', [topic, name], made.kept);
+  // `--max-deliveries` alone would turn the retries by time off.
+  const keepsTime = settings.retryFor && made.kept.some(({ setting }) => setting === 'maxDeliveries');
+  const retryFor = settings.retryFor === timeOption(Number.MAX_SAFE_INTEGER) ? 'forever' : settings.retryFor;
+  noteKept(
+    terminal,
+    'subscription',
+    [topic, name],
+    made.kept,
+    keepsTime ? { 'retry-for': `${retryFor}` } : {},
+  );
   noteRemoved(terminal, [made.removedMessages]);
   if (options.json) await writeJson(terminal, made);
   else await writeTable(terminal, [made], SUBSCRIPTIONS);
@@ -147,7 +157,7 @@ export async function alterSubscription(
 ): Promise<void> {
   const { topic, name, changes } = options;
   if (Object.keys(changes).length === 0) throw new UsageError('name at least one thing to change');
-  if (changes.retainUnread === false) await confirm(terminal, options, () => releaseText(options, name));
+  await confirm(terminal, options, () => earlierExpiryText(options, name, changes));
   const earlierTargets = changes.emitsTo === undefined ? [] : await targetsOf(options);
   const altered = await withAdmin(options, (admin) =>
     admin.subscriptions.alter(topic, name, changes, actorOf(terminal, options)),
@@ -413,7 +423,7 @@ async function writeSettings(
   options: TopicOptions,
   subscription: Subscription,
 ): Promise<void> {
-  const { generation, backoffMilliseconds, backoffMaxMilliseconds, retainUnread } = subscription;
+  const { generation, backoffMilliseconds, backoffMaxMilliseconds } = subscription;
   const spread = subscription.retryForMilliseconds === undefined ? '' : ', spread at random';
   await writeFields(terminal, {
     Subscription: prose(`${subscription.name} of ${subscription.topic}`),
@@ -423,27 +433,27 @@ async function writeSettings(
     Lease: span(subscription.leaseMilliseconds),
     'A failing message': prose(poisonText(subscription)),
     'Pause after a failure': `${span(backoffMilliseconds)}, doubles up to ${span(backoffMaxMilliseconds)}${spread}`,
-    Retention: prose(
-      retainUnread ? 'keeps messages at least until they are settled' : await retentionText(options),
-    ),
+    Retention: prose(await retentionText(options, subscription)),
     Steps: prose(subscription.steps ? `yes, emits to ${subscription.emitsTo?.join(', ') || 'no topic'}` : ''),
     Timers: prose(subscription.timersInOrder ? 'in order with the messages' : ''),
   });
 }
 
-async function retentionText(options: TopicOptions): Promise<string> {
+async function retentionText(
+  options: TopicOptions,
+  { retainUnread, expireAfterMilliseconds }: Subscription,
+): Promise<string> {
+  const waits = 'keeps messages at least until they are settled';
+  if (retainUnread) return waits;
+  if (expireAfterMilliseconds !== undefined)
+    return `${waits}, or older than ${span(expireAfterMilliseconds)}`;
   // A failure here must not hide the other settings, or make a change look as if it had failed.
   const topics = await withAdmin(options, (admin) => admin.topics.list(detailCallOf(options))).catch(
     () => [],
   );
-  const topic = topics.find(({ name }) => name === options.topic);
-  if (topic === undefined) return `as the topic's: ${UNKNOWN}`;
-  const limits = [
-    topic.retentionMs > 0 && span(topic.retentionMs),
-    topic.retentionBytes > 0 && `${size(topic.retentionBytes)} per partition`,
-  ].filter(Boolean);
-  if (limits.length === 0) return "as the topic's: for ever";
-  return `as the topic's: at most ${limits.join(' and ')}. With --retain-unread, messages stay until they are settled`;
+  const retentionMs = topics.find(({ name }) => name === options.topic)?.retentionMs;
+  const age = retentionMs === undefined ? UNKNOWN : retentionMs === 0 ? 'no limit' : span(retentionMs);
+  return `${waits}, or older than the topic's retention (${age})`;
 }
 
 function stateText({ ready, paused }: Subscription): string {

@@ -84,6 +84,7 @@ function addNodeCommands({ root, leaf, run }: CommandLine, cluster: Command): vo
     .action(change((given) => ({ add: given['new'], remove: given['old'] })));
   leaf(cluster, 'upgrade', 'Show the progress of an upgrade, or finish it.')
     .option('--finish', "turn on the new features and formats; afterwards you can't downgrade a node")
+    .option('-y, --yes', 'finish even if a subscription holds its topic back; or set SERIATIM_YES=1')
     .action(run(commands, 'upgradeCluster'));
   leaf(cluster, 'recover', RECOVER)
     .option('--lost <id,…>', 'ids of the nodes that will never return with their data', (text) =>

@@ -55,6 +55,7 @@ function addDefinitions({ leaf, run }: CommandLine, subscription: Command): void
   ).option('--from <place>', `where to begin: ${PLACES}`, placeOf, 'earliest');
   create.option('--steps', 'let handlers keep a state for each group, emit messages, set timers and reply');
   const settings = addSettings(create, SUBSCRIPTION_SETTINGS);
+  addNegations(create);
   create.action(run(commands, 'createSubscription', () => ({ settings: asOptions(settings()) })));
   const alter = leaf(
     subscription,
@@ -62,8 +63,7 @@ function addDefinitions({ leaf, run }: CommandLine, subscription: Command): void
     'Change the settings of a subscription. Settings that you leave out stay as they are. Consumers keep running.',
   );
   const changes = addSettings(alter, ALTERED_SETTINGS);
-  alter
-    .option('--no-retain-unread', 'let retention remove messages that are not settled')
+  addNegations(alter)
     .option(...YES)
     .option(...WHY)
     .action(run(commands, 'alterSubscription', () => ({ changes: asOptions(changes()) })));
@@ -87,6 +87,11 @@ function addDefinitions({ leaf, run }: CommandLine, subscription: Command): void
     .option('--limit <n>', 'number of actions to show', wholeNumber(1, 1000), 100)
     .action(run(commands, 'subscriptionActions'));
 }
+
+const addNegations = (command: Command): Command =>
+  command
+    .option('--no-retain-unread', "short for an --expire-after that follows the topic's retention")
+    .option('--no-timers-in-order', 'with steps: a handler gets its timer at the place where it fired');
 
 function addPositions({ leaf, run }: CommandLine, subscription: Command): void {
   leaf(subscription, 'lag <topic> <name>', LAG)

@@ -6,10 +6,10 @@ import {
   type RecoverClusterRequest,
   type RecoveredShardInfo,
 } from '@seriatim/protocol';
-import { callOptions, present } from '../connection/cluster-client.ts';
+import { CALL_OPTIONS, callOptions, optionsReader, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import { fields, flag, list, text } from '../contracts/arguments.ts';
+import { fields, flag, list, optional, text } from '../contracts/arguments.ts';
 import { knownNode } from './node-calls.ts';
 import { narrowedBy, oneName } from './places.ts';
 import type { NewRepair } from './repair-calls.ts';
@@ -31,8 +31,11 @@ export interface ClusterCalls {
   /**
    * Raises the feature level and returns it. After this, no node can be downgraded. Check the
    * result: a node of an earlier version raises nothing, and returns its own level.
+   *
+   * Level 11 turns on `retainUnread` for all subscriptions but those of SQS queues. If one would
+   * hold its topic back, the call names it in a CONFIRMATION_NEEDED, unless `acceptBacklogs` is true.
    */
-  finishUpgrade(options?: CallOptions): Promise<number>;
+  finishUpgrade(options?: CallOptions & { readonly acceptBacklogs?: boolean | undefined }): Promise<number>;
 
   /**
    * Lists the shards that have no majority without the lost nodes. With `acceptDataLoss` it also
@@ -44,6 +47,10 @@ export interface ClusterCalls {
 const RECOVERY = fields<RecoverClusterRequest>({
   lostNodes: list(knownNode),
   acceptDataLoss: (value, field) => flag(value ?? false, field),
+});
+const finishOptions = optionsReader<NonNullable<Parameters<ClusterCalls['finishUpgrade']>[0]>>({
+  ...CALL_OPTIONS,
+  acceptBacklogs: optional(flag),
 });
 const ONLY = fields<Partial<Pick<NewRepair, 'topic' | 'subscription'>>>(
   { topic: oneName, subscription: oneName },
@@ -87,7 +94,9 @@ export function clusterCalls(sender: RequestSender): ClusterCalls {
     },
 
     async finishUpgrade(options = {}) {
-      return (await sender.call('FinishUpgrade', {}, callOptions(options))).featureLevel;
+      const { acceptBacklogs, ...call } = finishOptions(options);
+      const request = acceptBacklogs ? { acceptBacklogs } : {};
+      return (await sender.call('FinishUpgrade', request, call)).featureLevel;
     },
 
     async recover(request, options = {}) {

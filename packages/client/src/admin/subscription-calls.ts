@@ -52,7 +52,8 @@ export interface SubscriptionCalls {
    *
    * Throws INVALID_SUBSCRIPTION, or SUBSCRIPTION_EXISTS if the subscription:
    * - was created with another start or other `steps`;
-   * - lacks the `retainUnread` or `timersInOrder` that you name;
+   * - gives up messages earlier than your `retainUnread` or `expireAfter` says;
+   * - lacks the `timersInOrder` that you name;
    * - skips a message where your `poisonPolicy`, `maxDeliveries` or `retryFor` would not.
    */
   create(subscription: NewSubscription, options?: CallOptions): Promise<Created<Subscription>>;
@@ -66,6 +67,7 @@ export interface SubscriptionCalls {
    * |---|---|
    * | `maxDeliveries`, `lease` | a higher value; 0 counts as the default |
    * | `retryFor` | a longer time; off counts as the sum of the back-offs up to `maxDeliveries` |
+   * | `expireAfter` | a longer time, or 0, which means never |
    * | `retainUnread`, `timersInOrder` | true |
    * | `poisonPolicy` | `park`, which also removes the dead-letter topic |
    * | `emitsTo` | the present topics and yours |
@@ -89,9 +91,12 @@ export interface SubscriptionCalls {
   list(topic?: string, options?: CallOptions): Promise<readonly Subscription[]>;
 
   /**
-   * Changes some settings; consumers go on. `undefined` leaves a setting as it is, and 0 stands for
-   * its default. The policy `park` removes the dead-letter topic. Throws INVALID_SUBSCRIPTION,
-   * and INVALID_ARGUMENT for an unknown setting.
+   * Changes some settings; consumers go on. `undefined` leaves a setting as it is, and `null` gives
+   * it the value of a new subscription. Throws INVALID_SUBSCRIPTION, and INVALID_ARGUMENT for an
+   * unknown setting. Three settings change another one:
+   * - The policy `park` removes the dead-letter topic.
+   * - `maxDeliveries` without `retryFor` turns `retryFor` off.
+   * - `retainUnread` and `expireAfter` replace each other.
    *
    * A running lease keeps its time limit, and a parked group stays parked.
    */

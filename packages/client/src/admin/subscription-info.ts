@@ -27,6 +27,7 @@ import {
   list,
   nested,
   optional,
+  withUnit,
 } from '../contracts/arguments.ts';
 import { nameText, rounded, uint32, uint64, word } from '../contracts/request-checks.ts';
 
@@ -67,7 +68,8 @@ export interface NewSubscription {
    */
   readonly start?: SubscriptionStart | undefined;
   /**
-   * Failures of a message after which the policy applies, 1 to 1,000.
+   * Failures of a message after which the policy applies, 1 to 1,000. Without `retryFor` in the same
+   * call, it turns that off.
    * @defaultValue 5
    */
   readonly maxDeliveries?: number | undefined;
@@ -75,7 +77,7 @@ export interface NewSubscription {
    * The policy applies when a message has failed for this long, such as `'3d'`, and never with
    * `'forever'`. Only crashes of consumers then count for `maxDeliveries`, and the back-off is
    * spread at random. 0 turns it off.
-   * @defaultValue off
+   * @defaultValue 1h, or off if you give `maxDeliveries`
    */
   readonly retryFor?: Duration | undefined;
   /**
@@ -101,10 +103,11 @@ export interface NewSubscription {
   readonly retainUnread?: boolean | undefined;
   /**
    * Retention does not wait for unsettled messages that are older than this, even if their group is
-   * parked. Those that it removes count as `lost`. Not with `steps`. 0 turns it off.
-   * @defaultValue off
+   * parked. Those that it removes count as `lost`. It needs a unit, as in `'7d'`, and is at least
+   * `'1s'`. With 0, retention waits for ever. Not with `steps` or `retainUnread: true`.
+   * @defaultValue 0
    */
-  readonly expireAfter?: Duration | undefined;
+  readonly expireAfter?: string | 0 | undefined;
   /**
    * Back-off after the first failure. It doubles with each further one. 1ms to 1d.
    * @defaultValue 1s
@@ -130,7 +133,7 @@ export interface NewSubscription {
   /**
    * With `steps`: a handler gets its timer before each message that was stored at or after the due
    * time, also in a backlog. The timer's sequence can then be ahead of the next message's.
-   * @defaultValue false
+   * @defaultValue true with `steps`
    */
   readonly timersInOrder?: boolean | undefined;
 }
@@ -165,7 +168,7 @@ export interface Subscription {
   readonly timersInOrder?: boolean;
   /** Missing: off. `Number.MAX_SAFE_INTEGER`: for ever. */
   readonly retryForMilliseconds?: number;
-  /** Missing: off, or without `retainUnread` the topic's retention. */
+  /** Only without `retainUnread`. Missing then stands for the topic's retention. */
   readonly expireAfterMilliseconds?: number;
 }
 
@@ -200,20 +203,23 @@ export const START: Check<SubscriptionStart> = (value, field) => {
   return 'offset' in start ? AT_OFFSET(start, field) : AT_TIME(start, field);
 };
 
-type Time = 'lease' | 'backoff' | 'backoffMax' | 'retryFor' | 'expireAfter';
+type Time = 'lease' | 'backoff' | 'backoffMax' | 'retryFor';
+type Checked<Settings extends SubscriptionChanges> = Omit<InMilliseconds<Settings, Time>, 'expireAfter'> & {
+  readonly expireAfter?: number | undefined;
+};
 /** A subscription to create, after its checks. */
-export type CheckedSubscription = InMilliseconds<NewSubscription, Time>;
+export type CheckedSubscription = Checked<NewSubscription>;
 
 const time = optional(duration(rounded(uint32('INVALID_SUBSCRIPTION'))));
 const longTime = optional(duration(rounded(uint64('INVALID_SUBSCRIPTION'))));
 const FOREVER = Number.MAX_SAFE_INTEGER;
-const SETTINGS: Checks<InMilliseconds<SubscriptionChanges, Time>> = {
+const SETTINGS: Checks<Checked<SubscriptionChanges>> = {
   maxDeliveries: optional(uint32('INVALID_SUBSCRIPTION')),
   poisonPolicy: optional(word(choice(...POISON_POLICIES))),
   deadLetterTopic: optional(nameText),
   lease: time,
   retainUnread: optional(flag),
-  expireAfter: longTime,
+  expireAfter: optional(withUnit(rounded(uint64('INVALID_SUBSCRIPTION')))),
   backoff: time,
   backoffMax: time,
   emitsTo: optional(list(nameText)),
@@ -268,12 +274,13 @@ export function createRequest(subscription: CheckedSubscription): CreateSubscrip
 export function alterRequest(
   place: Pick<NewSubscription, 'topic' | 'name'>,
   changes: SubscriptionChanges,
-): Pick<AlterSubscriptionRequest, 'subscription' | 'changed'> {
+): Omit<AlterSubscriptionRequest, 'who' | 'why'> {
   const checked = CHANGES(changes, 'changes');
-  const changed = Object.keys(SUBSCRIPTION_SETTINGS)
-    .filter((name) => Reflect.get(changes, optionName(name)) !== undefined)
-    .map(protoName);
-  return { subscription: createRequest({ ...checked, ...place }), changed };
+  const names = Object.keys(SUBSCRIPTION_SETTINGS);
+  const changed = names.filter((name) => optionName(name) in checked).map(protoName);
+  const defaults = names.filter((name) => Reflect.get(changes, optionName(name)) === null).map(protoName);
+  const subscription = createRequest({ ...checked, ...place });
+  return { subscription, changed, ...(defaults.length > 0 && { defaults }) };
 }
 
 /** Turns the broker's answer into a {@link Subscription}. */

@@ -14,16 +14,7 @@ import {
 import { CALL_OPTIONS, callOptions, optionsReader, present } from '../connection/cluster-client.ts';
 import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
-import {
-  type Check,
-  type Checks,
-  callback,
-  duration,
-  fields,
-  flag,
-  invalidArgument,
-  optional,
-} from '../contracts/arguments.ts';
+import { type Checks, callback, fields, flag, optional, withUnit } from '../contracts/arguments.ts';
 import { nameText, partitionNumber, rounded, uint32, uint64 } from '../contracts/request-checks.ts';
 import { type Created, type DeclarationReport, namedIn, reportOf } from './declarations.ts';
 import { oneName } from './places.ts';
@@ -170,8 +161,10 @@ export interface RetentionChange {
   /** Both limits as they would be; 0: none. */
   readonly retention: string | 0;
   readonly retentionBytes: number;
-  /** A subscription that gives up `retainUnread` with the change. */
+  /** A subscription that gives up messages after the change. */
   readonly subscription?: string | undefined;
+  /** The age at which it gives them up. Missing or 0: `retention`. */
+  readonly expireAfter?: string | 0 | undefined;
   /** The change deletes that subscription. */
   readonly deleted?: boolean | undefined;
 }
@@ -181,15 +174,6 @@ const amount = optional(rounded(uint64()));
 /** Other brokers write "no limit" as -1. */
 const retention: typeof amount = (value, field) => amount(value === -1 ? 0 : value, field);
 const partitionCount = optional(uint32('INVALID_PARTITION_COUNT'));
-
-/** A bare number is refused, because a forgotten unit would remove messages. */
-function withUnit<T>(check: Check<T>): Check<T> {
-  return (value, field) => {
-    if (['number', 'bigint'].includes(typeof value) && ![0, -1].includes(Number(value)))
-      throw invalidArgument(field, `${value} has no unit; give a text such as "7d" or "${value}ms"`);
-    return duration(check)(value, field);
-  };
-}
 
 /** The checked changes. Durations are in milliseconds. */
 type Amounts = { readonly [Name in keyof TopicChanges]?: number | undefined };
@@ -213,11 +197,17 @@ const NEW_TOPIC = fields<Amounts & Pick<NewTopic, 'name' | 'replicas'>>({
   ...SETTINGS,
 });
 
-const RETENTION_CHANGE = fields<Omit<RetentionChange, 'retention'> & { readonly retention: number }>({
+const RETENTION_CHANGE = fields<
+  Omit<RetentionChange, 'retention' | 'expireAfter'> & {
+    readonly retention: number;
+    readonly expireAfter?: number | undefined;
+  }
+>({
   topic: nameText,
   retention: withUnit(uint64()),
   retentionBytes: uint64(),
   subscription: oneName,
+  expireAfter: withUnit(amount),
   deleted: optional(flag),
 });
 
@@ -305,11 +295,12 @@ export function topicCalls(sender: RequestSender): TopicCalls {
         subscription = '',
         deleted = false,
         retention: retentionMs,
+        expireAfter,
         ...limits
       } = RETENTION_CHANGE(change, 'change');
       return sender.call(
         'PreviewRetention',
-        { ...limits, retentionMs, subscription, deleted },
+        { ...limits, retentionMs, subscription, deleted, ...(expireAfter && { expireAfterMs: expireAfter }) },
         callOptions(options),
       );
     },

@@ -62,12 +62,12 @@ export function orDigits(check: Check<number>): Check<number> {
 }
 
 /** The milliseconds of a text with a unit. Digits alone could mean seconds as well. */
-const withUnit = (value: unknown): number | undefined =>
+const fromUnit = (value: unknown): number | undefined =>
   typeof value === 'string' && !/\d$/.test(value) ? readTimeOption(value) : undefined;
 
 /** Turns the text of a {@link Duration} into milliseconds. Other values stay. */
 export function fromDuration(value: unknown, field: string): unknown {
-  const milliseconds = withUnit(value) ?? value;
+  const milliseconds = fromUnit(value) ?? value;
   if (typeof milliseconds !== 'string') return milliseconds;
   throw invalidArgument(field, `${shown(value)} is not a whole number with a unit: ms, s, m, h or d`);
 }
@@ -75,6 +75,15 @@ export function fromDuration(value: unknown, field: string): unknown {
 /** Takes a {@link Duration}. `check` gets its milliseconds. */
 export function duration<T>(check: Check<T>): Check<T> {
   return (value, field) => check(fromDuration(value, field), field);
+}
+
+/** Like {@link duration}, but refuses a bare number, because a forgotten unit would remove messages. */
+export function withUnit<T>(check: Check<T>): Check<T> {
+  return (value, field) => {
+    if (['number', 'bigint'].includes(typeof value) && ![0, -1].includes(Number(value)))
+      throw invalidArgument(field, `${value} has no unit; give a text such as "7d" or "${value}ms"`);
+    return duration(check)(value, field);
+  };
 }
 
 /** Accepts the signals of other realms and of polyfills too. */

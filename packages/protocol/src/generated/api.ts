@@ -286,15 +286,17 @@ export interface SubscriptionsService extends ServiceDefinition {
    * the call compares the named settings with it, and reports the differences. It adds the topics
    * of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
    * - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
-   *   subscription has another start or other `steps`, also if these are not named; if it lacks
-   *   `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
-   * - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
-   *   `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
-   *   fails for other named `steps`. With nothing to change, any right on the topic is enough.
+   *   subscription has another start or other `steps`, also if these are not named; if it gives up
+   *   messages earlier than the request says; if it lacks `timers_in_order`; or if it skips where
+   *   the request parks or retries.
+   * - With `ensure`, it raises `max_deliveries`, `retry_for_ms`, `lease_ms` and `expire_after_ms`,
+   *   turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the
+   *   start, and fails for other named `steps`. With nothing to change, any right on the topic is
+   *   enough.
    *
    * INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
    * SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-   * UNAVAILABLE: NOT_READY.
+   * UNAVAILABLE: NOT_READY. UNIMPLEMENTED: UNSUPPORTED (`expire_after_ms` at feature level 10).
    */
   readonly DeclareSubscription: MethodDefinition<DeclareSubscriptionRequest, DeclareSubscriptionResponse>;
   /**
@@ -600,7 +602,11 @@ export interface NodesService extends ServiceDefinition {
    * NOT_FOUND: UNKNOWN_NODE.
    */
   readonly RemoveNode: MethodDefinition<RemoveNodeRequest, RemoveNodeResponse>;
-  /** Raises the cluster's feature level. After this, nodes can't return to an earlier version. */
+  /**
+   * Raises the cluster's feature level. After this, nodes can't return to an earlier version. Level
+   * 11 turns on `retain_unread` for all subscriptions but those of SQS queues. FAILED_PRECONDITION:
+   * NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
+   */
   readonly FinishUpgrade: MethodDefinition<FinishUpgradeRequest, FinishUpgradeResponse>;
   /**
    * Continues each shard that has lost its majority from its best surviving replica, and removes
@@ -2689,7 +2695,10 @@ export interface CreateSubscriptionRequest {
   readonly startOffset: number;
   /** Only with SUBSCRIPTION_START_TIME; milliseconds since 1970-01-01 UTC. */
   readonly startTimeMs: number;
-  /** Failures of a message after which the policy applies, 1 to 1,000; 0: 5. */
+  /**
+   * Failures of a message after which the policy applies, 1 to 1,000; 0: 5. A request that names
+   * this field without `retry_for_ms` turns that off, so that the number is in force.
+   */
   readonly maxDeliveries: number;
   readonly poisonPolicy: number;
   /** An existing topic other than this one; required with POISON_POLICY_SKIP, else empty. */
@@ -2726,7 +2735,8 @@ export interface CreateSubscriptionRequest {
    * Only with `steps`: a handler gets its timer before each message of the group that was stored at
    * or after the due time, also in a backlog. So the timer's message can come ahead of its place,
    * with a higher sequence than the next message has. Its time stamp is its due time. Without the
-   * setting, that happens only while a group has about 768 fired and pending timers.
+   * setting, that happens only while a group has about 768 fired and pending timers. It is the
+   * default, so false counts only if the request names this field.
    */
   readonly timersInOrder?: boolean;
   /**
@@ -2737,8 +2747,8 @@ export interface CreateSubscriptionRequest {
    */
   readonly retryForMs?: number;
   /**
-   * Retention does not wait for unsettled messages that are older than this many milliseconds, even
-   * if their group is parked. Those that it removes count as lost. 0: see `retain_unread`. Not with
+   * Retention does not wait for unsettled messages that are older than this, even if their group is
+   * parked. Those that it removes count as lost. At least a second; 0: it waits for ever. Not with
    * `steps` or `retain_unread`.
    */
   readonly expireAfterMs?: number;
@@ -2771,17 +2781,20 @@ export interface DeclareSubscriptionResponse {
 }
 
 export interface AlterSubscriptionRequest {
-  /** Topic and name of the subscription, and the new values. 0 means the default. */
+  /** Topic and name of the subscription, and the new values. */
   readonly subscription: CreateSubscriptionRequest | null;
   /**
    * The settings to change, by the names of their fields, such as `lease_ms`. All but the start and
-   * `steps` can be changed. The others stay as they are, but the policy PARK removes the
-   * dead-letter topic.
+   * `steps` can be changed. The others stay as they are, with three exceptions. The policy PARK
+   * removes the dead-letter topic. `max_deliveries` alone turns `retry_for_ms` off. Each of
+   * `retain_unread` and `expire_after_ms` replaces the other.
    */
   readonly changed: readonly string[];
   /** Who asks and why, each up to 256 bytes. The broker stores them with the action. */
   readonly who: string;
   readonly why: string;
+  /** Further settings to change. They get the values that a new subscription would get. */
+  readonly defaults?: readonly string[];
 }
 
 export interface AlterSubscriptionResponse {
@@ -2814,7 +2827,7 @@ export interface SubscriptionInfo {
   readonly emitsTo: readonly string[];
   readonly timersInOrder: boolean;
   readonly retryForMs: number;
-  /** If it is above 0, `retain_unread` is false. */
+  /** Only without `retain_unread`. 0 then stands for the topic's retention. */
   readonly expireAfterMs?: number;
 }
 
@@ -3771,10 +3784,12 @@ export interface PreviewRetentionRequest {
   /** The topic's limits after the change, as in TopicInfo. 0: no limit. */
   readonly retentionMs: number;
   readonly retentionBytes: number;
-  /** A subscription that gives up `retain_unread` with the change. Empty: none. */
+  /** A subscription that gives up messages after the change. Empty: none. */
   readonly subscription: string;
-  /** The change deletes that subscription, so retention does not wait for its groups either. */
+  /** The change deletes that subscription, so retention waits for none of its messages. */
   readonly deleted: boolean;
+  /** The age at which that subscription gives up a message. 0: the topic's retention. */
+  readonly expireAfterMs?: number;
 }
 
 export interface PreviewRetentionResponse {
@@ -3782,6 +3797,11 @@ export interface PreviewRetentionResponse {
   readonly messages: number;
   /** The subscriptions that have not settled some of them. */
   readonly unsettled: readonly UnsettledMessages[];
+  /**
+   * The subscriptions whose unsettled messages would hold back the whole size limit of a partition.
+   * That partition would refuse producers with BACKLOG_FULL.
+   */
+  readonly fullBacklogs?: readonly string[];
 }
 
 export interface UnsettledMessages {
@@ -3969,7 +3989,13 @@ export interface RemoveNodeRequest {
 
 export type RemoveNodeResponse = Record<never, never>;
 
-export type FinishUpgradeRequest = Record<never, never>;
+export interface FinishUpgradeRequest {
+  /**
+   * Finish even if a subscription holds its topic back, or if that is not known. Otherwise the call
+   * fails then, and names those subscriptions.
+   */
+  readonly acceptBacklogs?: boolean;
+}
 
 export interface FinishUpgradeResponse {
   /** The cluster's level now. */

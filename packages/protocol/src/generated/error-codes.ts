@@ -192,4 +192,6 @@ export const CODES = {
    * space is low. The message names the subscription and the group.
    */
   BACKLOG_FULL: ['RESOURCE_EXHAUSTED', true],
+  /** The change has a consequence that the request has not accepted. The message says which. */
+  CONFIRMATION_NEEDED: ['FAILED_PRECONDITION', false],
 } as const;

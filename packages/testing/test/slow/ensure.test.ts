@@ -1,4 +1,5 @@
 /** `create` and `ensure` against a whole node. */
+import type { NewSubscription, Subscription } from '@seriatim/client';
 import { expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { TestBroker } from '../../src/index.ts';
@@ -50,6 +51,10 @@ it.each([
   [{ retryFor: 0 }, { retryFor: '15s' }, { retryForMilliseconds: 15_000 }],
   [{ retryFor: '1h' }, { retryFor: 'forever' }, { retryForMilliseconds: Number.MAX_SAFE_INTEGER }],
   [{ retainUnread: false }, { retainUnread: true }, { retainUnread: true }],
+  [{ expireAfter: '1h' }, { expireAfter: '2h' }, { retainUnread: false, expireAfterMilliseconds: 2 * HOUR }],
+  [{ expireAfter: '1h' }, { expireAfter: 0 as const }, { retainUnread: true }],
+  [{ expireAfter: '1h' }, { retainUnread: true }, { retainUnread: true }],
+  [{ retainUnread: false }, { expireAfter: 0 as const }, { retainUnread: true }],
   [{ steps: true, timersInOrder: false }, { timersInOrder: true }, { timersInOrder: true }],
 ])('changes a subscription from %j to %j, and never back', async (older, newer, result) => {
   const { subscriptions, subscription } = await setUp();
@@ -62,7 +67,7 @@ it.each([
 it('keeps what has no safe direction, and reports it in a form that alter takes', async () => {
   const { topics, subscriptions, topic, subscription } = await setUp({ holdTimers: 1 });
   await topics.create({ name: 'd', partitions: 1 });
-  await subscriptions.ensure({ ...PLACE, retainUnread: true });
+  await subscriptions.ensure({ ...PLACE, retryFor: 0 });
   const before = [await topic(), await subscription()];
   const ofTopic = {
     retention: '7d',
@@ -134,6 +139,8 @@ it('refuses a misspelt setting or a forgotten unit, and creates nothing', async 
   for (const wrong of [{ idWindov: '1h' }, { idWindow: 24 }, { retention: '7' }] as object[])
     await expect(topics.ensure({ name: 'new', ...wrong })).rejects.toMatchObject(refusal);
   await expect(subscriptions.ensure({ ...PLACE, retryFor: 'long' })).rejects.toMatchObject(refusal);
+  for (const expireAfter of [7_000, '7000'] as never[])
+    await expect(subscriptions.ensure({ ...PLACE, expireAfter })).rejects.toMatchObject(refusal);
   await expect(topics.ensure({ name: 't', partitions: 1_025 })).rejects.toThrow('1 to 1024');
   expect([(await topics.list()).length, await subscriptions.list()]).toEqual([1, []]);
 });
@@ -150,4 +157,103 @@ it.each(['earliest', 'latest'] as const)('keeps the targets of deploys with the 
   await subscriptions.ensure({ ...PLACE, steps: true, emitsTo: ['t'] });
   await Promise.all(['a', 'b'].map((name) => subscriptions.ensure({ ...PLACE, start, emitsTo: [name] })));
   expect((await subscription()).emitsTo?.toSorted()).toEqual(['a', 'b', 't']);
+});
+
+/** The settings with safe defaults: retention, expiry, retries and timers. */
+const safety = (one: Subscription): unknown[] => [
+  one.retainUnread,
+  one.expireAfterMilliseconds ?? 0,
+  one.retryForMilliseconds ?? 0,
+  one.timersInOrder ?? false,
+];
+
+it.each<[Partial<NewSubscription>, unknown[]]>([
+  [{}, [true, 0, HOUR, false]],
+  [{ steps: true }, [true, 0, HOUR, true]],
+  [{ steps: true, timersInOrder: false, retryFor: 0 }, [true, 0, 0, false]],
+  [{ maxDeliveries: 3, expireAfter: 0 }, [true, 0, 0, false]],
+  [{ expireAfter: '2h' }, [false, 2 * HOUR, HOUR, false]],
+  [{ retainUnread: false }, [false, 0, HOUR, false]],
+])('creates %j as %j, and a program that names nothing accepts it', async (settings, result) => {
+  const { subscriptions, subscription } = await setUp();
+  await subscriptions.create({ ...PLACE, ...settings });
+  expect((await subscriptions.create({ ...PLACE, ...settings })).kept).toEqual([]);
+  expect((await subscriptions.create({ ...PLACE, steps: settings.steps })).kept).toEqual([]);
+  expect(await subscriptions.ensure(PLACE)).toEqual(NOTHING);
+  expect(safety(await subscription())).toEqual(result);
+});
+
+it.each<[Partial<NewSubscription>, object, unknown[]]>([
+  [{}, { expireAfter: '2h' }, [false, 2 * HOUR, HOUR, false]],
+  [{ expireAfter: '2h' }, { expireAfter: 0 }, [true, 0, HOUR, false]],
+  [{ expireAfter: '2h' }, { retainUnread: true }, [true, 0, HOUR, false]],
+  [{ expireAfter: '2h' }, { retainUnread: false }, [false, 0, HOUR, false]],
+  [{ expireAfter: '2h' }, { lease: '1m' }, [false, 2 * HOUR, HOUR, false]],
+  [{ retainUnread: false }, { expireAfter: 0 }, [true, 0, HOUR, false]],
+  [{}, { maxDeliveries: 3 }, [true, 0, 0, false]],
+  [{}, { maxDeliveries: 3, retryFor: '2h' }, [true, 0, 2 * HOUR, false]],
+  [{ expireAfter: '2h' }, { retainUnread: null }, [true, 0, HOUR, false]],
+  [{ retainUnread: false }, { expireAfter: null }, [true, 0, HOUR, false]],
+  [{ retryFor: '2h' }, { maxDeliveries: null, timersInOrder: null }, [true, 0, 2 * HOUR, false]],
+  [
+    { steps: true, timersInOrder: false, retryFor: 0 },
+    { timersInOrder: null, retryFor: null },
+    [true, 0, HOUR, true],
+  ],
+])('alters %j with %j to %j', async (settings, changes, result) => {
+  const { subscriptions } = await setUp();
+  await subscriptions.create({ ...PLACE, ...settings });
+  expect(safety(await subscriptions.alter('t', 's', changes))).toEqual(result);
+});
+
+it.each([
+  [{ steps: true }, { expireAfter: '1h' }, 'with steps'],
+  [{}, { expireAfter: '1h', retainUnread: true }, 'contradicts'],
+  [{}, { expireAfter: '999ms' }, 'from 1000'],
+])('refuses %j with %j in each call', async (settings, wrong, text) => {
+  const { subscriptions, subscription } = await setUp();
+  const refusal = { code: 'INVALID_SUBSCRIPTION', message: expect.stringContaining(text) };
+  await expect(subscriptions.create({ ...PLACE, ...settings, ...wrong })).rejects.toMatchObject(refusal);
+  await subscriptions.create({ ...PLACE, ...settings });
+  await expect(subscriptions.ensure({ ...PLACE, ...wrong })).rejects.toMatchObject(refusal);
+  await expect(subscriptions.alter('t', 's', wrong)).rejects.toMatchObject(refusal);
+  expect((await subscription()).retainUnread).toBe(true);
+});
+
+it.each([
+  [{ expireAfter: '1h' }, { expireAfter: '3h' }, 'expireAfter 1h (not 3h)'],
+  [{ expireAfter: '1h' }, { retainUnread: false }, 'expireAfter 1h (not 2h)'],
+  [{ retainUnread: false }, { expireAfter: '3h' }, 'expireAfter 2h (not 3h)'],
+  [{ retainUnread: false }, { expireAfter: 0 as const }, 'retainUnread false (not true)'],
+])('create fails if %j gives up earlier than %j, until ensure has raised it', async (found, wanted, text) => {
+  const { subscriptions } = await setUp({ retention: '2h' });
+  await subscriptions.create({ ...PLACE, ...found });
+  await expect(subscriptions.create({ ...PLACE, ...wanted })).rejects.toThrow(text);
+  expect((await subscriptions.ensure({ ...PLACE, ...wanted })).changed).toHaveLength(1);
+  expect((await subscriptions.create({ ...PLACE, ...wanted })).kept).toEqual([]);
+  expect((await subscriptions.create({ ...PLACE, ...found })).kept).toHaveLength(1);
+  expect((await subscriptions.ensure({ ...PLACE, ...found })).changed).toEqual([]);
+});
+
+it('tells a program that names only maxDeliveries of retries by time, and shortens none', async () => {
+  const { subscriptions, subscription } = await setUp();
+  await subscriptions.create(PLACE);
+  const retryFor = { setting: 'retryFor', found: '1h', wanted: 0 };
+  expect((await subscriptions.create({ ...PLACE, maxDeliveries: 5 })).kept).toEqual([retryFor]);
+  expect((await subscriptions.ensure({ ...PLACE, maxDeliveries: 9 })).kept).toEqual([retryFor]);
+  expect(await subscription()).toMatchObject({ maxDeliveries: 9, retryForMilliseconds: HOUR });
+  // These attempts take longer than an hour.
+  expect((await subscriptions.ensure({ ...PLACE, maxDeliveries: 200 })).kept).toEqual([]);
+  expect((await subscriptions.ensure({ ...PLACE, retryFor: '1h' })).changed).toEqual([]);
+  expect(safety(await subscription())).toEqual([true, 0, 0, false]);
+});
+
+it('names a command that keeps the retries by time', async () => {
+  const { topics, subscriptions } = await setUp();
+  await topics.create({ name: 'd', partitions: 1 });
+  const skipping = { ...PLACE, poisonPolicy: 'skip', deadLetterTopic: 'd', retryFor: '1h' } as const;
+  await subscriptions.create(skipping);
+  await expect(subscriptions.create({ ...skipping, maxDeliveries: 9 })).rejects.toThrow(
+    /alter t s --max-deliveries 9 --retry-for 1h$/,
+  );
 });

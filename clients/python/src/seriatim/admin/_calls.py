@@ -512,6 +512,7 @@ class Admin:
         retention_bytes: int = 0,
         subscription: str = "",
         deleted: bool = False,
+        expire_after: timedelta | None = None,
         timeout: Duration = 30,
     ) -> types.PreviewRetentionResponse:
         """Counts the messages that retention would remove at once after a change. It changes
@@ -520,10 +521,11 @@ class Admin:
 
         Args:
             retention: The topic's limits after the change, as in TopicInfo. None: no limit.
-            subscription: A subscription that gives up `retain_unread` with the change. Empty:
-                none.
-            deleted: The change deletes that subscription, so retention does not wait for its
-                groups either.
+            subscription: A subscription that gives up messages after the change. Empty: none.
+            deleted: The change deletes that subscription, so retention waits for none of its
+                messages.
+            expire_after: The age at which that subscription gives up a message. None: the
+                topic's retention.
         """
         fields: dict[str, object] = {
             "topic": name_of(topic, "topic"),
@@ -531,6 +533,7 @@ class Admin:
             "retention_bytes": retention_bytes,
             "subscription": subscription,
             "deleted": deleted,
+            "expire_after": expire_after,
         }
         return self._invoker.call(
             "Desk", "PreviewRetention", fields, types.PreviewRetentionResponse, timeout, repeatable=True
@@ -550,15 +553,16 @@ class Admin:
         harmless.
         - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
           subscription has another start or other `steps`, also if these are not named; if it
-          lacks `retain_unread` or `timers_in_order`; or if it skips where the request parks or
-          retries.
-        - With `ensure`, it raises `max_deliveries`, `retry_for` and `lease`, turns on
-          `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start,
-          and fails for other named `steps`. With nothing to change, any right on the topic is
-          enough.
+          gives up messages earlier than the request says; if it lacks `timers_in_order`; or if
+          it skips where the request parks or retries.
+        - With `ensure`, it raises `max_deliveries`, `retry_for`, `lease` and `expire_after`,
+          turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores
+          the start, and fails for other named `steps`. With nothing to change, any right on the
+          topic is enough.
         INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST.
         ALREADY_EXISTS: SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256
-        subscriptions). UNAVAILABLE: NOT_READY.
+        subscriptions). UNAVAILABLE: NOT_READY. UNIMPLEMENTED: UNSUPPORTED (`expire_after` at
+        feature level 10).
 
         Args:
             named: As in DeclareTopicRequest. It can also have `steps` and the fields of the
@@ -576,20 +580,30 @@ class Admin:
         changed: Sequence[str] = (),
         who: str = "",
         why: str = "",
+        defaults: Sequence[str] = (),
         timeout: Duration = 30,
     ) -> types.AlterSubscriptionResponse:
         """Changes settings of a subscription; consumers go on. INVALID_ARGUMENT:
         INVALID_SUBSCRIPTION (a setting), INVALID_REQUEST (a name in `changed`).
 
         Args:
-            subscription: Topic and name of the subscription, and the new values. 0 means the
-                default.
+            subscription: Topic and name of the subscription, and the new values.
             changed: The settings to change, by the names of their fields, such as `lease_ms`.
-                All but the start and `steps` can be changed. The others stay as they are, but
-                the policy PARK removes the dead-letter topic.
+                All but the start and `steps` can be changed. The others stay as they are, with
+                three exceptions. The policy PARK removes the dead-letter topic. `max_deliveries`
+                alone turns `retry_for` off. Each of `retain_unread` and `expire_after` replaces
+                the other.
             who: Who asks and why, each up to 256 bytes. The broker stores them with the action.
+            defaults: Further settings to change. They get the values that a new subscription
+                would get.
         """
-        fields: dict[str, object] = {"subscription": subscription, "changed": changed, "who": who, "why": why}
+        fields: dict[str, object] = {
+            "subscription": subscription,
+            "changed": changed,
+            "who": who,
+            "why": why,
+            "defaults": defaults,
+        }
         return self._invoker.call(
             "Subscriptions", "AlterSubscription", fields, types.AlterSubscriptionResponse, timeout, repeatable=False
         )
@@ -1054,11 +1068,16 @@ class Admin:
         fields: dict[str, object] = {"id": id}
         self._invoker.command("Nodes", "RemoveNode", fields, timeout, repeatable=False)
 
-    def finish_upgrade(self, *, timeout: Duration = 30) -> types.FinishUpgradeResponse:
+    def finish_upgrade(self, *, accept_backlogs: bool = False, timeout: Duration = 30) -> types.FinishUpgradeResponse:
         """Raises the cluster's feature level. After this, nodes can't return to an earlier
-        version.
+        version. Level 11 turns on `retain_unread` for all subscriptions but those of SQS queues.
+        FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
+
+        Args:
+            accept_backlogs: Finish even if a subscription holds its topic back, or if that is
+                not known. Otherwise the call fails then, and names those subscriptions.
         """
-        fields: dict[str, object] = {}
+        fields: dict[str, object] = {"accept_backlogs": accept_backlogs}
         return self._invoker.call(
             "Nodes", "FinishUpgrade", fields, types.FinishUpgradeResponse, timeout, repeatable=False
         )

@@ -912,6 +912,10 @@ class PreviewRetentionResponse:
     """Stored messages that would be removed."""
     unsettled: Sequence[UnsettledMessages] = ()
     """The subscriptions that have not settled some of them."""
+    full_backlogs: Sequence[str] = ()
+    """The subscriptions whose unsettled messages would hold back the whole size limit of a
+    partition. That partition would refuse producers with BACKLOG_FULL.
+    """
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -935,7 +939,9 @@ class CreateSubscriptionRequest:
     start_time: datetime | None = None
     """Only with TIME."""
     max_deliveries: int = 0
-    """Failures of a message after which the policy applies, 1 to 1,000; 0: 5."""
+    """Failures of a message after which the policy applies, 1 to 1,000; 0: 5. A request that
+    names this field without `retry_for` turns that off, so that the number is in force.
+    """
     poison_policy: PoisonPolicy = PoisonPolicy.PARK
     dead_letter_topic: str = ""
     """An existing topic other than this one; required with SKIP, else empty."""
@@ -968,6 +974,7 @@ class CreateSubscriptionRequest:
     stored at or after the due time, also in a backlog. So the timer's message can come ahead of
     its place, with a higher sequence than the next message has. Its time stamp is its due time.
     Without the setting, that happens only while a group has about 768 fired and pending timers.
+    It is the default, so false counts only if the request names this field.
     """
     retry_for: timedelta | None = None
     """The policy applies when a message has failed for this long, and no longer after
@@ -976,9 +983,9 @@ class CreateSubscriptionRequest:
     hour, unless the request names this field or `max_deliveries`.
     """
     expire_after: timedelta | None = None
-    """Retention does not wait for unsettled messages that are older than this many milliseconds,
-    even if their group is parked. Those that it removes count as lost. None: see
-    `retain_unread`. Not with `steps` or `retain_unread`.
+    """Retention does not wait for unsettled messages that are older than this, even if their
+    group is parked. Those that it removes count as lost. At least a second; None: it waits for
+    ever. Not with `steps` or `retain_unread`.
     """
 
 
@@ -1027,7 +1034,7 @@ class SubscriptionInfo:
     timers_in_order: bool = False
     retry_for: timedelta | None = None
     expire_after: timedelta | None = None
-    """If it is above 0, `retain_unread` is false."""
+    """Only without `retain_unread`. 0 then stands for the topic's retention."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -1511,7 +1518,9 @@ class SubscriptionSettings(TypedDict, total=False):
     start_time: datetime
     """Only with TIME."""
     max_deliveries: int
-    """Failures of a message after which the policy applies, 1 to 1,000; 0: 5."""
+    """Failures of a message after which the policy applies, 1 to 1,000; 0: 5. A request that
+    names this field without `retry_for` turns that off, so that the number is in force.
+    """
     poison_policy: PoisonPolicy
     dead_letter_topic: str
     """An existing topic other than this one; required with SKIP, else empty."""
@@ -1544,6 +1553,7 @@ class SubscriptionSettings(TypedDict, total=False):
     stored at or after the due time, also in a backlog. So the timer's message can come ahead of
     its place, with a higher sequence than the next message has. Its time stamp is its due time.
     Without the setting, that happens only while a group has about 768 fired and pending timers.
+    It is the default, so false counts only if the request names this field.
     """
     retry_for: timedelta | None
     """The policy applies when a message has failed for this long, and no longer after
@@ -1552,7 +1562,7 @@ class SubscriptionSettings(TypedDict, total=False):
     hour, unless the request names this field or `max_deliveries`.
     """
     expire_after: timedelta | None
-    """Retention does not wait for unsettled messages that are older than this many milliseconds,
-    even if their group is parked. Those that it removes count as lost. None: see
-    `retain_unread`. Not with `steps` or `retain_unread`.
+    """Retention does not wait for unsettled messages that are older than this, even if their
+    group is parked. Those that it removes count as lost. At least a second; None: it waits for
+    ever. Not with `steps` or `retain_unread`.
     """

@@ -705,14 +705,17 @@ class PreviewRetentionRequest(google.protobuf.message.Message):
     RETENTION_BYTES_FIELD_NUMBER: builtins.int
     SUBSCRIPTION_FIELD_NUMBER: builtins.int
     DELETED_FIELD_NUMBER: builtins.int
+    EXPIRE_AFTER_MS_FIELD_NUMBER: builtins.int
     topic: builtins.str
     retention_ms: builtins.int
     """The topic's limits after the change, as in TopicInfo. 0: no limit."""
     retention_bytes: builtins.int
     subscription: builtins.str
-    """A subscription that gives up `retain_unread` with the change. Empty: none."""
+    """A subscription that gives up messages after the change. Empty: none."""
     deleted: builtins.bool
-    """The change deletes that subscription, so retention does not wait for its groups either."""
+    """The change deletes that subscription, so retention waits for none of its messages."""
+    expire_after_ms: builtins.int
+    """The age at which that subscription gives up a message. 0: the topic's retention."""
     def __init__(
         self,
         *,
@@ -721,8 +724,9 @@ class PreviewRetentionRequest(google.protobuf.message.Message):
         retention_bytes: builtins.int = ...,
         subscription: builtins.str = ...,
         deleted: builtins.bool = ...,
+        expire_after_ms: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["deleted", b"deleted", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms", "subscription", b"subscription", "topic", b"topic"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["deleted", b"deleted", "expire_after_ms", b"expire_after_ms", "retention_bytes", b"retention_bytes", "retention_ms", b"retention_ms", "subscription", b"subscription", "topic", b"topic"]) -> None: ...
 
 global___PreviewRetentionRequest = PreviewRetentionRequest
 
@@ -732,19 +736,27 @@ class PreviewRetentionResponse(google.protobuf.message.Message):
 
     MESSAGES_FIELD_NUMBER: builtins.int
     UNSETTLED_FIELD_NUMBER: builtins.int
+    FULL_BACKLOGS_FIELD_NUMBER: builtins.int
     messages: builtins.int
     """Stored messages that would be removed."""
     @property
     def unsettled(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___UnsettledMessages]:
         """The subscriptions that have not settled some of them."""
 
+    @property
+    def full_backlogs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """The subscriptions whose unsettled messages would hold back the whole size limit of a partition.
+        That partition would refuse producers with BACKLOG_FULL.
+        """
+
     def __init__(
         self,
         *,
         messages: builtins.int = ...,
         unsettled: collections.abc.Iterable[global___UnsettledMessages] | None = ...,
+        full_backlogs: collections.abc.Iterable[builtins.str] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["messages", b"messages", "unsettled", b"unsettled"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["full_backlogs", b"full_backlogs", "messages", b"messages", "unsettled", b"unsettled"]) -> None: ...
 
 global___PreviewRetentionResponse = PreviewRetentionResponse
 

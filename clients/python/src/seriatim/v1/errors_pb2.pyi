@@ -212,6 +212,10 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """RESOURCE_EXHAUSTED, retryable. Unsettled messages keep the partition at its size limit, or
     beyond its retention while disk space is low. The message names the subscription and the group.
     """
+    ERROR_CODE_CONFIRMATION_NEEDED: _ErrorCode.ValueType  # 69
+    """FAILED_PRECONDITION. The change has a consequence that the request has not accepted. The message
+    says which.
+    """
 
 class ErrorCode(_ErrorCode, metaclass=_ErrorCodeEnumTypeWrapper):
     """The codes that a node answers. They travel as text, without the prefix ERROR_CODE_. A code never
@@ -410,5 +414,9 @@ example after a deletion or a restore. Drop them, and read again from the oldest
 ERROR_CODE_BACKLOG_FULL: ErrorCode.ValueType  # 68
 """RESOURCE_EXHAUSTED, retryable. Unsettled messages keep the partition at its size limit, or
 beyond its retention while disk space is low. The message names the subscription and the group.
+"""
+ERROR_CODE_CONFIRMATION_NEEDED: ErrorCode.ValueType  # 69
+"""FAILED_PRECONDITION. The change has a consequence that the request has not accepted. The message
+says which.
 """
 global___ErrorCode = ErrorCode

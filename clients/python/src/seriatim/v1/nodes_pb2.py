@@ -14,7 +14,7 @@ _sym_db = _symbol_database.Default()
 
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17seriatim/v1/nodes.proto\x12\x0bseriatim.v1\"\x12\n\x10ListNodesRequest\"d\n\x11ListNodesResponse\x12\'\n\x05nodes\x18\x01 \x03(\x0b\x32\x18.seriatim.v1.NodeDetails\x12\x15\n\rfeature_level\x18\x02 \x01(\r\x12\x0f\n\x07settled\x18\x03 \x01(\x08\"\x9f\x02\n\x0bNodeDetails\x12\n\n\x02id\x18\x01 \x01(\r\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x14\n\x0cpeer_address\x18\x03 \x01(\t\x12\r\n\x05\x61live\x18\x04 \x01(\x08\x12\r\n\x05state\x18\x05 \x01(\t\x12\x0c\n\x04role\x18\x06 \x01(\t\x12\x0f\n\x07version\x18\x07 \x01(\t\x12\x15\n\rfeature_level\x18\x08 \x01(\r\x12\x0f\n\x07machine\x18\t \x01(\t\x12\x0c\n\x04zone\x18\n \x01(\t\x12\x10\n\x08replicas\x18\x0b \x01(\r\x12\x16\n\x0eled_partitions\x18\x0c \x01(\r\x12\x12\n\nmoves_left\x18\r \x01(\r\x12\x16\n\x0e\x63opied_percent\x18\x0e \x01(\r\x12\x14\n\x0ctime_left_ms\x18\x0f \x01(\x04\"2\n\x0e\x41\x64\x64NodeRequest\x12\n\n\x02id\x18\x01 \x01(\r\x12\x14\n\x0cpeer_address\x18\x02 \x01(\t\"\x11\n\x0f\x41\x64\x64NodeResponse\".\n\x10\x44rainNodeRequest\x12\n\n\x02id\x18\x01 \x01(\r\x12\x0e\n\x06\x63\x61ncel\x18\x02 \x01(\x08\"\x13\n\x11\x44rainNodeResponse\"\x1f\n\x11RemoveNodeRequest\x12\n\n\x02id\x18\x01 \x01(\r\"\x14\n\x12RemoveNodeResponse\"\x16\n\x14\x46inishUpgradeRequest\".\n\x15\x46inishUpgradeResponse\x12\x15\n\rfeature_level\x18\x01 \x01(\r\"E\n\x15RecoverClusterRequest\x12\x12\n\nlost_nodes\x18\x01 \x03(\r\x12\x18\n\x10\x61\x63\x63\x65pt_data_loss\x18\x02 \x01(\x08\"I\n\x16RecoverClusterResponse\x12/\n\x06shards\x18\x01 \x03(\x0b\x32\x1f.seriatim.v1.RecoveredShardInfo\"q\n\x12RecoveredShardInfo\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\r\x12\x0c\n\x04node\x18\x03 \x01(\r\x12\x13\n\x0bsafe_offset\x18\x04 \x01(\x04\x12\x16\n\x0eoffset_unknown\x18\x05 \x01(\x08\x32\xe7\x03\n\x05Nodes\x12J\n\tListNodes\x12\x1d.seriatim.v1.ListNodesRequest\x1a\x1e.seriatim.v1.ListNodesResponse\x12\x44\n\x07\x41\x64\x64Node\x12\x1b.seriatim.v1.AddNodeRequest\x1a\x1c.seriatim.v1.AddNodeResponse\x12J\n\tDrainNode\x12\x1d.seriatim.v1.DrainNodeRequest\x1a\x1e.seriatim.v1.DrainNodeResponse\x12M\n\nRemoveNode\x12\x1e.seriatim.v1.RemoveNodeRequest\x1a\x1f.seriatim.v1.RemoveNodeResponse\x12V\n\rFinishUpgrade\x12!.seriatim.v1.FinishUpgradeRequest\x1a\".seriatim.v1.FinishUpgradeResponse\x12Y\n\x0eRecoverCluster\x12\".seriatim.v1.RecoverClusterRequest\x1a#.seriatim.v1.RecoverClusterResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x17seriatim/v1/nodes.proto\x12\x0bseriatim.v1\"\x12\n\x10ListNodesRequest\"d\n\x11ListNodesResponse\x12\'\n\x05nodes\x18\x01 \x03(\x0b\x32\x18.seriatim.v1.NodeDetails\x12\x15\n\rfeature_level\x18\x02 \x01(\r\x12\x0f\n\x07settled\x18\x03 \x01(\x08\"\x9f\x02\n\x0bNodeDetails\x12\n\n\x02id\x18\x01 \x01(\r\x12\x0f\n\x07\x61\x64\x64ress\x18\x02 \x01(\t\x12\x14\n\x0cpeer_address\x18\x03 \x01(\t\x12\r\n\x05\x61live\x18\x04 \x01(\x08\x12\r\n\x05state\x18\x05 \x01(\t\x12\x0c\n\x04role\x18\x06 \x01(\t\x12\x0f\n\x07version\x18\x07 \x01(\t\x12\x15\n\rfeature_level\x18\x08 \x01(\r\x12\x0f\n\x07machine\x18\t \x01(\t\x12\x0c\n\x04zone\x18\n \x01(\t\x12\x10\n\x08replicas\x18\x0b \x01(\r\x12\x16\n\x0eled_partitions\x18\x0c \x01(\r\x12\x12\n\nmoves_left\x18\r \x01(\r\x12\x16\n\x0e\x63opied_percent\x18\x0e \x01(\r\x12\x14\n\x0ctime_left_ms\x18\x0f \x01(\x04\"2\n\x0e\x41\x64\x64NodeRequest\x12\n\n\x02id\x18\x01 \x01(\r\x12\x14\n\x0cpeer_address\x18\x02 \x01(\t\"\x11\n\x0f\x41\x64\x64NodeResponse\".\n\x10\x44rainNodeRequest\x12\n\n\x02id\x18\x01 \x01(\r\x12\x0e\n\x06\x63\x61ncel\x18\x02 \x01(\x08\"\x13\n\x11\x44rainNodeResponse\"\x1f\n\x11RemoveNodeRequest\x12\n\n\x02id\x18\x01 \x01(\r\"\x14\n\x12RemoveNodeResponse\"/\n\x14\x46inishUpgradeRequest\x12\x17\n\x0f\x61\x63\x63\x65pt_backlogs\x18\x01 \x01(\x08\".\n\x15\x46inishUpgradeResponse\x12\x15\n\rfeature_level\x18\x01 \x01(\r\"E\n\x15RecoverClusterRequest\x12\x12\n\nlost_nodes\x18\x01 \x03(\r\x12\x18\n\x10\x61\x63\x63\x65pt_data_loss\x18\x02 \x01(\x08\"I\n\x16RecoverClusterResponse\x12/\n\x06shards\x18\x01 \x03(\x0b\x32\x1f.seriatim.v1.RecoveredShardInfo\"q\n\x12RecoveredShardInfo\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x11\n\tpartition\x18\x02 \x01(\r\x12\x0c\n\x04node\x18\x03 \x01(\r\x12\x13\n\x0bsafe_offset\x18\x04 \x01(\x04\x12\x16\n\x0eoffset_unknown\x18\x05 \x01(\x08\x32\xe7\x03\n\x05Nodes\x12J\n\tListNodes\x12\x1d.seriatim.v1.ListNodesRequest\x1a\x1e.seriatim.v1.ListNodesResponse\x12\x44\n\x07\x41\x64\x64Node\x12\x1b.seriatim.v1.AddNodeRequest\x1a\x1c.seriatim.v1.AddNodeResponse\x12J\n\tDrainNode\x12\x1d.seriatim.v1.DrainNodeRequest\x1a\x1e.seriatim.v1.DrainNodeResponse\x12M\n\nRemoveNode\x12\x1e.seriatim.v1.RemoveNodeRequest\x1a\x1f.seriatim.v1.RemoveNodeResponse\x12V\n\rFinishUpgrade\x12!.seriatim.v1.FinishUpgradeRequest\x1a\".seriatim.v1.FinishUpgradeResponse\x12Y\n\x0eRecoverCluster\x12\".seriatim.v1.RecoverClusterRequest\x1a#.seriatim.v1.RecoverClusterResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -41,15 +41,15 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['_REMOVENODERESPONSE']._serialized_start=625
   _globals['_REMOVENODERESPONSE']._serialized_end=645
   _globals['_FINISHUPGRADEREQUEST']._serialized_start=647
-  _globals['_FINISHUPGRADEREQUEST']._serialized_end=669
-  _globals['_FINISHUPGRADERESPONSE']._serialized_start=671
-  _globals['_FINISHUPGRADERESPONSE']._serialized_end=717
-  _globals['_RECOVERCLUSTERREQUEST']._serialized_start=719
-  _globals['_RECOVERCLUSTERREQUEST']._serialized_end=788
-  _globals['_RECOVERCLUSTERRESPONSE']._serialized_start=790
-  _globals['_RECOVERCLUSTERRESPONSE']._serialized_end=863
-  _globals['_RECOVEREDSHARDINFO']._serialized_start=865
-  _globals['_RECOVEREDSHARDINFO']._serialized_end=978
-  _globals['_NODES']._serialized_start=981
-  _globals['_NODES']._serialized_end=1468
+  _globals['_FINISHUPGRADEREQUEST']._serialized_end=694
+  _globals['_FINISHUPGRADERESPONSE']._serialized_start=696
+  _globals['_FINISHUPGRADERESPONSE']._serialized_end=742
+  _globals['_RECOVERCLUSTERREQUEST']._serialized_start=744
+  _globals['_RECOVERCLUSTERREQUEST']._serialized_end=813
+  _globals['_RECOVERCLUSTERRESPONSE']._serialized_start=815
+  _globals['_RECOVERCLUSTERRESPONSE']._serialized_end=888
+  _globals['_RECOVEREDSHARDINFO']._serialized_start=890
+  _globals['_RECOVEREDSHARDINFO']._serialized_end=1003
+  _globals['_NODES']._serialized_start=1006
+  _globals['_NODES']._serialized_end=1493
 # @@protoc_insertion_point(module_scope)

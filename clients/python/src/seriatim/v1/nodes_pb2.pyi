@@ -212,9 +212,17 @@ global___RemoveNodeResponse = RemoveNodeResponse
 class FinishUpgradeRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
+    ACCEPT_BACKLOGS_FIELD_NUMBER: builtins.int
+    accept_backlogs: builtins.bool
+    """Finish even if a subscription holds its topic back, or if that is not known. Otherwise the call
+    fails then, and names those subscriptions.
+    """
     def __init__(
         self,
+        *,
+        accept_backlogs: builtins.bool = ...,
     ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["accept_backlogs", b"accept_backlogs"]) -> None: ...
 
 global___FinishUpgradeRequest = FinishUpgradeRequest
 

@@ -90,6 +90,8 @@ class NodesServicer(object):
 
     def FinishUpgrade(self, request, context):
         """Raises the cluster's feature level. After this, nodes can't return to an earlier version.
+        Level 11 turns on `retain_unread` for all subscriptions but those of SQS queues.
+        FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
         """
         context.set_code(grpc.StatusCode.UNIMPLEMENTED)
         context.set_details('Method not implemented!')

@@ -56,7 +56,10 @@ class NodesStub:
         seriatim.v1.nodes_pb2.FinishUpgradeRequest,
         seriatim.v1.nodes_pb2.FinishUpgradeResponse,
     ]
-    """Raises the cluster's feature level. After this, nodes can't return to an earlier version."""
+    """Raises the cluster's feature level. After this, nodes can't return to an earlier version.
+    Level 11 turns on `retain_unread` for all subscriptions but those of SQS queues.
+    FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
+    """
 
     RecoverCluster: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.nodes_pb2.RecoverClusterRequest,
@@ -104,7 +107,10 @@ class NodesAsyncStub:
         seriatim.v1.nodes_pb2.FinishUpgradeRequest,
         seriatim.v1.nodes_pb2.FinishUpgradeResponse,
     ]
-    """Raises the cluster's feature level. After this, nodes can't return to an earlier version."""
+    """Raises the cluster's feature level. After this, nodes can't return to an earlier version.
+    Level 11 turns on `retain_unread` for all subscriptions but those of SQS queues.
+    FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
+    """
 
     RecoverCluster: grpc.aio.UnaryUnaryMultiCallable[
         seriatim.v1.nodes_pb2.RecoverClusterRequest,
@@ -162,7 +168,10 @@ class NodesServicer(metaclass=abc.ABCMeta):
         request: seriatim.v1.nodes_pb2.FinishUpgradeRequest,
         context: _ServicerContext,
     ) -> typing.Union[seriatim.v1.nodes_pb2.FinishUpgradeResponse, collections.abc.Awaitable[seriatim.v1.nodes_pb2.FinishUpgradeResponse]]:
-        """Raises the cluster's feature level. After this, nodes can't return to an earlier version."""
+        """Raises the cluster's feature level. After this, nodes can't return to an earlier version.
+        Level 11 turns on `retain_unread` for all subscriptions but those of SQS queues.
+        FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see `accept_backlogs`).
+        """
 
     @abc.abstractmethod
     def RecoverCluster(

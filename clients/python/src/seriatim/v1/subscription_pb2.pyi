@@ -981,7 +981,9 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     start_time_ms: builtins.int
     """Only with SUBSCRIPTION_START_TIME; milliseconds since 1970-01-01 UTC."""
     max_deliveries: builtins.int
-    """Failures of a message after which the policy applies, 1 to 1,000; 0: 5."""
+    """Failures of a message after which the policy applies, 1 to 1,000; 0: 5. A request that names
+    this field without `retry_for_ms` turns that off, so that the number is in force.
+    """
     poison_policy: global___PoisonPolicy.ValueType
     dead_letter_topic: builtins.str
     """An existing topic other than this one; required with POISON_POLICY_SKIP, else empty."""
@@ -1008,7 +1010,8 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     """Only with `steps`: a handler gets its timer before each message of the group that was stored at
     or after the due time, also in a backlog. So the timer's message can come ahead of its place,
     with a higher sequence than the next message has. Its time stamp is its due time. Without the
-    setting, that happens only while a group has about 768 fired and pending timers.
+    setting, that happens only while a group has about 768 fired and pending timers. It is the
+    default, so false counts only if the request names this field.
     """
     retry_for_ms: builtins.int
     """The policy applies when a message has failed for this many milliseconds, and no longer after
@@ -1017,8 +1020,8 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     request names this field or `max_deliveries`.
     """
     expire_after_ms: builtins.int
-    """Retention does not wait for unsettled messages that are older than this many milliseconds, even
-    if their group is parked. Those that it removes count as lost. 0: see `retain_unread`. Not with
+    """Retention does not wait for unsettled messages that are older than this, even if their group is
+    parked. Those that it removes count as lost. At least a second; 0: it waits for ever. Not with
     `steps` or `retain_unread`.
     """
     @property
@@ -1136,19 +1139,25 @@ class AlterSubscriptionRequest(google.protobuf.message.Message):
     CHANGED_FIELD_NUMBER: builtins.int
     WHO_FIELD_NUMBER: builtins.int
     WHY_FIELD_NUMBER: builtins.int
+    DEFAULTS_FIELD_NUMBER: builtins.int
     who: builtins.str
     """Who asks and why, each up to 256 bytes. The broker stores them with the action."""
     why: builtins.str
     @property
     def subscription(self) -> global___CreateSubscriptionRequest:
-        """Topic and name of the subscription, and the new values. 0 means the default."""
+        """Topic and name of the subscription, and the new values."""
 
     @property
     def changed(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
         """The settings to change, by the names of their fields, such as `lease_ms`. All but the start and
-        `steps` can be changed. The others stay as they are, but the policy PARK removes the
-        dead-letter topic.
+        `steps` can be changed. The others stay as they are, with three exceptions. The policy PARK
+        removes the dead-letter topic. `max_deliveries` alone turns `retry_for_ms` off. Each of
+        `retain_unread` and `expire_after_ms` replaces the other.
         """
+
+    @property
+    def defaults(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]:
+        """Further settings to change. They get the values that a new subscription would get."""
 
     def __init__(
         self,
@@ -1157,9 +1166,10 @@ class AlterSubscriptionRequest(google.protobuf.message.Message):
         changed: collections.abc.Iterable[builtins.str] | None = ...,
         who: builtins.str = ...,
         why: builtins.str = ...,
+        defaults: collections.abc.Iterable[builtins.str] | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["subscription", b"subscription"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["changed", b"changed", "subscription", b"subscription", "who", b"who", "why", b"why"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["changed", b"changed", "defaults", b"defaults", "subscription", b"subscription", "who", b"who", "why", b"why"]) -> None: ...
 
 global___AlterSubscriptionRequest = AlterSubscriptionRequest
 
@@ -1230,7 +1240,7 @@ class SubscriptionInfo(google.protobuf.message.Message):
     timers_in_order: builtins.bool
     retry_for_ms: builtins.int
     expire_after_ms: builtins.int
-    """If it is above 0, `retain_unread` is false."""
+    """Only without `retain_unread`. 0 then stands for the topic's retention."""
     @property
     def emits_to(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.str]: ...
     def __init__(

@@ -61,15 +61,17 @@ class SubscriptionsStub:
     the call compares the named settings with it, and reports the differences. It adds the topics
     of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
     - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
-      subscription has another start or other `steps`, also if these are not named; if it lacks
-      `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
-    - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
-      `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
-      fails for other named `steps`. With nothing to change, any right on the topic is enough.
+      subscription has another start or other `steps`, also if these are not named; if it gives up
+      messages earlier than the request says; if it lacks `timers_in_order`; or if it skips where
+      the request parks or retries.
+    - With `ensure`, it raises `max_deliveries`, `retry_for_ms`, `lease_ms` and `expire_after_ms`,
+      turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the
+      start, and fails for other named `steps`. With nothing to change, any right on the topic is
+      enough.
 
     INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
     SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-    UNAVAILABLE: NOT_READY.
+    UNAVAILABLE: NOT_READY. UNIMPLEMENTED: UNSUPPORTED (`expire_after_ms` at feature level 10).
     """
 
     CreateSubscription: grpc.UnaryUnaryMultiCallable[
@@ -302,15 +304,17 @@ class SubscriptionsAsyncStub:
     the call compares the named settings with it, and reports the differences. It adds the topics
     of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
     - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
-      subscription has another start or other `steps`, also if these are not named; if it lacks
-      `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
-    - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
-      `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
-      fails for other named `steps`. With nothing to change, any right on the topic is enough.
+      subscription has another start or other `steps`, also if these are not named; if it gives up
+      messages earlier than the request says; if it lacks `timers_in_order`; or if it skips where
+      the request parks or retries.
+    - With `ensure`, it raises `max_deliveries`, `retry_for_ms`, `lease_ms` and `expire_after_ms`,
+      turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the
+      start, and fails for other named `steps`. With nothing to change, any right on the topic is
+      enough.
 
     INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
     SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-    UNAVAILABLE: NOT_READY.
+    UNAVAILABLE: NOT_READY. UNIMPLEMENTED: UNSUPPORTED (`expire_after_ms` at feature level 10).
     """
 
     CreateSubscription: grpc.aio.UnaryUnaryMultiCallable[
@@ -547,15 +551,17 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         the call compares the named settings with it, and reports the differences. It adds the topics
         of `emits_to` that the subscription lacks, and removes none. A repeat is harmless.
         - Without `ensure`, it changes nothing else. It fails with SUBSCRIPTION_EXISTS if the
-          subscription has another start or other `steps`, also if these are not named; if it lacks
-          `retain_unread` or `timers_in_order`; or if it skips where the request parks or retries.
-        - With `ensure`, it raises `max_deliveries`, `retry_for_ms` and `lease_ms`, turns on
-          `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the start, and
-          fails for other named `steps`. With nothing to change, any right on the topic is enough.
+          subscription has another start or other `steps`, also if these are not named; if it gives up
+          messages earlier than the request says; if it lacks `timers_in_order`; or if it skips where
+          the request parks or retries.
+        - With `ensure`, it raises `max_deliveries`, `retry_for_ms`, `lease_ms` and `expire_after_ms`,
+          turns on `retain_unread` and `timers_in_order`, and changes SKIP to PARK. It ignores the
+          start, and fails for other named `steps`. With nothing to change, any right on the topic is
+          enough.
 
         INVALID_ARGUMENT: INVALID_SUBSCRIPTION (name or a setting), INVALID_REQUEST. ALREADY_EXISTS:
         SUBSCRIPTION_EXISTS. RESOURCE_EXHAUSTED: OVERLOADED (the topic has 256 subscriptions).
-        UNAVAILABLE: NOT_READY.
+        UNAVAILABLE: NOT_READY. UNIMPLEMENTED: UNSUPPORTED (`expire_after_ms` at feature level 10).
         """
 
     @abc.abstractmethod

@@ -154,6 +154,7 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures, plus: Plus): Subscr
     retryingCauses: addCauses(a.retryingCauses, b.retryingCauses, plus),
     stuck: addStuck(a.stuck, b.stuck, plus),
     kept: addKept(a.kept, b.kept, plus),
+    keptUnknown: a.keptUnknown || b.keptUnknown,
     deadLetterCause: a.deadLetterCause ?? b.deadLetterCause,
     stuckSend: a.stuckSend ?? b.stuckSend,
   };

@@ -44,7 +44,12 @@ export async function previewRetention(
     subscription,
     messages: sum(parts.filter((part) => part.subscription === id)),
   }));
-  return { messages: sum(previews), unsettled: unsettled.filter(({ messages }) => messages > 0) };
+  const full = new Set(previews.flatMap(({ fullBacklogs = [] }) => fullBacklogs));
+  return {
+    messages: sum(previews),
+    unsettled: unsettled.filter(({ messages }) => messages > 0),
+    fullBacklogs: state.subscriptions(topic.id).flatMap((one) => (full.has(one.id) ? one.name : [])),
+  };
 }
 
 const sum = (parts: readonly { readonly messages: number }[]): number =>

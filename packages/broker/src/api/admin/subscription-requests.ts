@@ -28,6 +28,7 @@ import {
   SUBSCRIPTION_START_OFFSET,
   SUBSCRIPTION_START_TIME,
   type SubscriptionInfo,
+  type SubscriptionSetting,
   subscriptionSettingNamed,
   WireWriter,
   writeOrderedProduceRequest,
@@ -41,7 +42,8 @@ import type {
   SubscriptionSettings,
   SubscriptionView,
 } from '../../contracts/subscription.ts';
-import { actorOf, startFault } from '../../contracts/subscription-check.ts';
+import { actorOf, expiryFault, startFault } from '../../contracts/subscription-check.ts';
+import { EXPIRY_LEVEL } from '../../meta/levels.ts';
 import type { MetaState } from '../../meta/state.ts';
 import { AbsentError, requireTopic } from '../look-up.ts';
 
@@ -86,6 +88,7 @@ export function settingsOf(
   topic: TopicView,
   request: CreateSubscriptionRequest,
 ): SubscriptionSettings {
+  checkExpiry(state, request);
   const { maxDeliveries, leaseMs, retainUnread, backoffMs, backoffMaxMs } = withDefaults(request);
   return {
     start: startOf(request),
@@ -102,6 +105,18 @@ export function settingsOf(
   };
 }
 
+/** Throws INVALID_SUBSCRIPTION or UNSUPPORTED if the request can't have its `expireAfterMs`. */
+export function checkExpiry(
+  { featureLevel }: MetaView,
+  { expireAfterMs = 0, retainUnread, steps = false }: CreateSubscriptionRequest,
+): void {
+  const fault = expiryFault({ expireAfterMilliseconds: expireAfterMs, retainUnread, steps });
+  if (fault !== null) throw invalid(fault);
+  if (expireAfterMs === 0 || featureLevel >= EXPIRY_LEVEL) return;
+  const message = `expire_after needs feature level ${EXPIRY_LEVEL}; finish the upgrade first: npx seriatim cluster upgrade --finish`;
+  throw new RefusalError('UNSUPPORTED', message);
+}
+
 /** Gives a new subscription the safe value of each setting whose 0 or false is not `named`. */
 export function withSafeDefaults(
   request: CreateSubscriptionRequest,
@@ -110,11 +125,26 @@ export function withSafeDefaults(
   const lacks = (...names: string[]): boolean => !names.some((name) => named.includes(name));
   return {
     ...request,
-    ...(lacks('retainUnread', 'expireAfterMs') && { retainUnread: true }),
+    ...(lacks('retainUnread') && { retainUnread: !request.expireAfterMs }),
     ...(lacks('maxDeliveries', 'retryForMs') && { retryForMs: DEFAULT_RETRY_FOR_MILLISECONDS }),
     ...(lacks('timersInOrder') && request.steps && { timersInOrder: true }),
   };
 }
+
+/** These two say together when a subscription gives up a message. */
+const EXPIRY_PAIR = ['retainUnread', 'expireAfterMs'] as const;
+
+/** Adds the other one of `retainUnread` and `expireAfterMs`, if `names` has one of them. */
+export const withExpiryPair = <Name extends string>(
+  names: readonly (Name | SubscriptionSetting)[],
+): readonly (Name | SubscriptionSetting)[] =>
+  EXPIRY_PAIR.some((name) => names.includes(name)) ? [...names, ...EXPIRY_PAIR] : names;
+
+/** Adds the settings on which a named one depends. `maxDeliveries` counts only without `retryForMs`. */
+export const withImplied = <Name extends string>(
+  named: readonly (Name | SubscriptionSetting)[],
+): readonly (Name | SubscriptionSetting)[] =>
+  withExpiryPair<Name>(named.includes('maxDeliveries') ? [...named, 'retryForMs'] : named);
 
 /** The request with defaults in place of 0. */
 export function withDefaults(request: CreateSubscriptionRequest): CreateSubscriptionRequest {
@@ -156,30 +186,66 @@ export function stateChoiceOf(
   throw new RefusalError('INVALID_REQUEST', message);
 }
 
-/** The settings that a request changes, with their new values. */
+/** Values of some settings, as the API has them. */
+type SettingValues = Partial<Pick<CreateSubscriptionRequest, SubscriptionSetting>>;
+
+/** A request that names no setting. */
+const NO_SETTINGS: Required<SettingValues> = {
+  maxDeliveries: 0,
+  poisonPolicy: POISON_POLICY_PARK,
+  deadLetterTopic: '',
+  leaseMs: 0,
+  retainUnread: false,
+  expireAfterMs: 0,
+  backoffMs: 0,
+  backoffMaxMs: 0,
+  retryForMs: 0,
+  emitsTo: [],
+  timersInOrder: false,
+};
+
+export const valuesOf = (request: SettingValues, names: readonly SubscriptionSetting[]): SettingValues =>
+  Object.fromEntries(names.map((name) => [name, request[name] ?? NO_SETTINGS[name]]));
+
+/** What an alter sets: the values that a new subscription would get from the same named settings. */
+export function alteredValues(
+  found: SubscriptionInfo,
+  { subscription, changed, defaults = [] }: AlterSubscriptionRequest,
+): SettingValues {
+  const named = changed.map(subscriptionSettingNamed);
+  const unnamed = defaults.map(subscriptionSettingNamed);
+  const fresh = withSafeDefaults({ ...found, ...NO_SETTINGS, ...valuesOf(subscription ?? {}, named) }, named);
+  return valuesOf(fresh, [...withImplied(named), ...withExpiryPair(unnamed)]);
+}
+
+/** The stored settings that `values` change, with their new values. */
 export function changesOf(
   state: MetaView,
   topic: TopicView,
   subscription: SubscriptionView,
-  { subscription: wanted, changed }: Pick<AlterSubscriptionRequest, 'subscription' | 'changed'>,
+  values: SettingValues,
 ): SubscriptionChanges {
-  const names = changed.map(subscriptionSettingNamed);
-  const values = Object.fromEntries(names.map((name) => [name, wanted?.[name]]));
   const request = { ...subscriptionInfo(state, subscription), ...values };
-  if (request.steps && !request.retainUnread)
-    throw invalid('a subscription with steps always retains unread messages');
   // Nothing goes to a dead-letter topic when groups are parked.
-  if (request.poisonPolicy === POISON_POLICY_PARK && !names.includes('deadLetterTopic')) {
+  if (request.poisonPolicy === POISON_POLICY_PARK && values.deadLetterTopic === undefined) {
     request.deadLetterTopic = '';
   }
   const { start: _, ...settings } = settingsOf(state, topic, request);
+  if (request.steps && !request.retainUnread)
+    throw invalid('a subscription with steps always retains unread messages');
   const isChanged = ([name, value]: [string, unknown]): boolean =>
     !isDeepStrictEqual(subscription[name as keyof SubscriptionChanges], value);
   const turnedOff = {
     ...(subscription.timersInOrder && { timersInOrder: false }),
     ...(subscription.retryForMilliseconds && { retryForMilliseconds: 0 }),
+    ...(subscription.expireAfterMilliseconds && { expireAfterMilliseconds: 0 }),
   };
-  return Object.fromEntries(Object.entries({ ...turnedOff, ...settings }).filter(isChanged));
+  const changes = Object.fromEntries(Object.entries({ ...turnedOff, ...settings }).filter(isChanged));
+  const movesExpiry = 'retainUnread' in changes || 'expireAfterMilliseconds' in changes;
+  if (!movesExpiry || state.featureLevel < EXPIRY_LEVEL) return changes;
+  // With half of the pair, a change at the same moment could leave an expiry that nobody wanted.
+  const { retainUnread, expireAfterMilliseconds = 0 } = settings;
+  return { ...changes, retainUnread, expireAfterMilliseconds };
 }
 
 function deadLetterTopic(

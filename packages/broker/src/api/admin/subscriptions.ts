@@ -19,6 +19,7 @@ import { actOnGroup, type GroupCall } from './groups.ts';
 import { pauseSubscription } from './pause.ts';
 import { listStates } from './state-list.ts';
 import {
+  alteredValues,
   changesOf,
   requireSubscription,
   startOf,
@@ -49,7 +50,8 @@ export const SUBSCRIPTION_HANDLERS: Handlers<SubscriptionCall> = {
     // Only values that differ are sent, so this node has to know the present ones.
     await catchUp(deadline);
     const { topic, subscription } = requireSubscription(state, topicName, name);
-    const changes = changesOf(state, topic, subscription, request);
+    const values = alteredValues(subscriptionInfo(state, subscription), request);
+    const changes = changesOf(state, topic, subscription, values);
     await subscriptions.alter(subscription.id, changes, actorOf(request), deadline);
     const altered = state.subscriptionById(subscription.id);
     if (altered === undefined) throw deletedMeanwhile(name);

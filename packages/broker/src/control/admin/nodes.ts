@@ -91,18 +91,24 @@ export class MetaNodeAdmin {
     await this.#context.submitChecked({ type: 'setNodeState', node: id as NodeId, state }, deadline);
   }
 
-  /** Raises the cluster's feature level to that of this program, and returns it. */
-  async finishUpgrade(deadline: number): Promise<number> {
-    const { alive, catchUp, state, submitChecked } = this.#context;
+  /** False if the cluster has this program's level. Throws NODE_CONFLICT if it can't get it now. */
+  async hasUpgradeToFinish(deadline: number): Promise<boolean> {
+    const { alive, catchUp, state } = this.#context;
     await catchUp(deadline);
-    if (state.featureLevel === FEATURE_LEVEL) return FEATURE_LEVEL;
+    if (state.featureLevel === FEATURE_LEVEL) return false;
     for (const { node } of state.metaReplicas) {
       // A node that is down may come back with an earlier version.
       if (!alive(node)) throw new RefusalError('NODE_CONFLICT', `node ${node} is down; start it first`);
       if ((state.node(node)?.featureLevel ?? 0) >= FEATURE_LEVEL) continue;
       throw new RefusalError('NODE_CONFLICT', `node ${node} runs an earlier version; upgrade it first`);
     }
-    await submitChecked({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL }, deadline);
+    return true;
+  }
+
+  /** Raises the cluster's feature level to that of this program, and returns it. */
+  async finishUpgrade(deadline: number): Promise<number> {
+    if (await this.hasUpgradeToFinish(deadline))
+      await this.#context.submitChecked({ type: 'raiseFeatureLevel', level: FEATURE_LEVEL }, deadline);
     return FEATURE_LEVEL;
   }
 

@@ -26,6 +26,8 @@ const READ_FIELDS = [
   'backoffMilliseconds',
   'backoffMaxMilliseconds',
   'leaseMilliseconds',
+  'retainUnread',
+  'expireAfterMilliseconds',
 ] as const;
 
 type Context = Pick<ControlContext, 'clock' | 'state' | 'submitChecked' | 'waits' | 'token'>;

@@ -2,7 +2,7 @@ import type { NodeId, ShardId } from '@seriatim/multiraft';
 import { RefusalError } from '@seriatim/protocol';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import type { MetaCommand } from '../../meta/execute.ts';
-import { FEATURE_LEVEL, isBelowFloor } from '../../meta/levels.ts';
+import { isBelowFloor } from '../../meta/levels.ts';
 import { type PartitionRecord, placedPartitions } from '../../meta/model.ts';
 import { pauseUnless, Waiters } from '../../runtime/deadline.ts';
 import type { ControlContext } from '../context.ts';
@@ -92,7 +92,7 @@ export class Controller {
       await this.#submit({ type: 'form', clusterId: cluster.id, nodes });
     }
     const levels = state.nodes().map(({ featureLevel }) => featureLevel);
-    const level = Math.min(FEATURE_LEVEL, ...levels);
+    const level = Math.min(state.firstLevel, ...levels);
     if (levels.length > 0 && levels.length >= state.metaReplicas.length && state.featureLevel === 0) {
       await this.#submit({ type: 'raiseFeatureLevel', level });
     }

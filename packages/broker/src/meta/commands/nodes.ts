@@ -8,7 +8,7 @@ import type { ReplicaId } from '@seriatim/raft';
 import type { ReplicaPlacement } from '../../contracts/cluster.ts';
 import { MetaFormatError } from '../../runtime/json.ts';
 import { hasMembership, keepsEmits, noteOldOutboxes } from '../earlier/replay.ts';
-import { FEATURE_LEVEL } from '../levels.ts';
+import { EXPIRY_LEVEL, FEATURE_LEVEL } from '../levels.ts';
 import { META_VOTERS_MAX, memberOf } from '../membership.ts';
 import type { MetaTables } from '../meta-tables.ts';
 import {
@@ -23,6 +23,7 @@ import {
   type Stamp,
 } from '../model.ts';
 import { raiseTokens } from './members.ts';
+import { switchToWaiting } from './subscriptions.ts';
 
 /** Names the cluster and the first members of the meta shard; the first such command wins. */
 export function form(
@@ -86,6 +87,9 @@ export function raiseFeatureLevel(tables: MetaTables, { level }: { readonly leve
     );
   }
   if (!keepsEmits(tables) && keepsEmits({ featureLevel: level })) noteOldOutboxes(tables);
+  // At level 0, only a restored cluster has subscriptions, and it begins at the level of its backup.
+  const isUpgrade = tables.featureLevel > 0;
+  if (isUpgrade && tables.featureLevel < EXPIRY_LEVEL && level >= EXPIRY_LEVEL) switchToWaiting(tables);
   tables.featureLevel = Math.max(tables.featureLevel, level);
   if (hasMembership({ featureLevel: level }) && tables.membership === null) {
     tables.putMembers(

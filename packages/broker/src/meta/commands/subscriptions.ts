@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { TopicId } from '../../contracts/cluster.ts';
 import {
   type Actor,
+  SQS_SUBSCRIPTION,
   type StartPosition,
   SUBSCRIPTIONS_MAX,
   type SubscriptionChanges,
@@ -184,6 +185,14 @@ export function pauseSubscription(
   const action = paused ? 'pause' : 'resume';
   tables.subscriptions.addAction(id, { time, action, group: '', sequence: 0, who, why });
   return DONE;
+}
+
+/** Below level 11, a stored false can't be told from the default of that time. */
+export function switchToWaiting({ subscriptions }: MetaTables): void {
+  for (const one of [...subscriptions.all()]) {
+    const stays = one.retainUnread || one.name === SQS_SUBSCRIPTION || one.expireAfterMilliseconds;
+    if (!stays) subscriptions.put({ ...one, retainUnread: true });
+  }
 }
 
 /**

@@ -2,6 +2,8 @@ import { Server, ServerCredentials } from '@grpc/grpc-js';
 import {
   brokerService,
   deskService,
+  type FinishUpgradeRequest,
+  nodesService,
   type PreviewRetentionRequest,
   type PreviewRetentionResponse,
   RefusalError,
@@ -68,6 +70,7 @@ async function seriatim(
       subscriptions: [
         { ...subscription, steps: request.topic === 'ledger' },
         { topic: 't', name: 'loose' },
+        { topic: 't', name: 'week', expireAfterMs: 7 * DAY },
       ],
     })),
     AlterSubscription: change('alter', { subscription }),
@@ -80,6 +83,15 @@ async function seriatim(
     RewindGroup: change('rewind'),
     SetState: change('set'),
     DiscardSends: change('discard'),
+  });
+  server.addService(nodesService, {
+    ListNodes: unaryHandler(async () => ({ nodes: [{ id: 1, alive: true, featureLevel: 11 }] })),
+    FinishUpgrade: unaryHandler(async ({ acceptBacklogs }: FinishUpgradeRequest) => {
+      if (!acceptBacklogs)
+        throw new RefusalError('CONFIRMATION_NEEDED', 'Subscription s of t holds its topic back.');
+      changes.push('finish');
+      return { featureLevel: 11 };
+    }),
   });
   server.addService(deskService, {
     StartRepair: change('repair', { repair: { id: 1 } }),
@@ -128,8 +140,21 @@ describe('a command that destroys data', () => {
     ],
     [
       'subscription alter t s --no-retain-unread',
-      `This lets retention remove messages that subscription s has not settled.\n${REMOVAL}`,
+      `This lets retention remove messages that subscription s has not settled after 1 day.\n${REMOVAL}`,
     ],
+    [
+      'subscription alter t s --expire-after 3d',
+      `This lets retention remove messages that subscription s has not settled after 3 days.\n${REMOVAL}`,
+    ],
+    [
+      'subscription alter t loose --expire-after 1h',
+      `This lets retention remove messages that subscription loose has not settled after 1 hour.\n${REMOVAL}`,
+    ],
+    [
+      'subscription alter t week --no-retain-unread',
+      `This lets retention remove messages that subscription week has not settled after 1 day.\n${REMOVAL}`,
+    ],
+    ['cluster upgrade --finish', 'Subscription s of t holds its topic back.\n'],
     ['subscription delete t s', `This deletes subscription s of t with its progress.\n${REMOVAL}`],
     [
       'subscription delete ledger s',
@@ -192,6 +217,19 @@ describe('a command that destroys data', () => {
     const { previews } = await seriatim('subscription alter t s --no-retain-unread');
     expect(previews).toMatchObject([{ retentionMs: DAY, subscription: 's', deleted: false }]);
   });
+
+  it('counts with the new expiry', async () => {
+    const { previews } = await seriatim('subscription alter t s --expire-after 3d');
+    expect(previews).toMatchObject([{ retentionMs: DAY, subscription: 's', expireAfterMs: 3 * DAY }]);
+  });
+
+  it('says that a size limit would stop the producers', async () => {
+    const preview = { messages: 0, unsettled: [], fullBacklogs: ['s'] };
+    expect(await seriatim('topic alter t --retention-bytes 1MB', preview)).toMatchObject({
+      err: expect.stringContaining('subscription s fill the size limit, so the topic refuses producers'),
+      changes: [],
+    });
+  });
 });
 
 it.each([
@@ -200,6 +238,9 @@ it.each([
   'topic alter t --id-window 1h',
   'topic alter empty --retention 1h',
   'subscription alter t loose --no-retain-unread',
+  'subscription alter t loose --expire-after 2d',
+  'subscription alter t week --expire-after 0',
+  'subscription alter t week --retain-unread',
   'subscription reset t s --from earliest --state keep',
   'group rewind t s g 1 --state keep',
   'group resolve t s g --skip',
@@ -213,6 +254,7 @@ it.each([
   'topic create t --retention 7',
   'topic alter t --retention 86400 --yes',
   'subscription alter t s --retry-for 60',
+  'subscription alter t s --expire-after 7000 --yes',
 ])('%s fails, because the time has no unit', async (line) => {
   const err = expect.stringContaining('Add a unit');
   expect(await seriatim(line)).toMatchObject({ code: 2, err, changes: [] });

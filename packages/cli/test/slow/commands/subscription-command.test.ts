@@ -99,6 +99,7 @@ describe('seriatim subscription', () => {
         steps: false,
         timersInOrder: false,
         retryForMs: 0,
+        expireAfterMs: 0,
         emitsTo: [],
       },
       {
@@ -115,6 +116,7 @@ describe('seriatim subscription', () => {
         steps: false,
         timersInOrder: false,
         retryForMs: 0,
+        expireAfterMs: 0,
         emitsTo: [],
       },
     ]);
@@ -229,18 +231,14 @@ describe('seriatim subscription', () => {
   );
 
   it.each([
-    [0, 0, 'for ever'],
-    [2_000, 0, 'at most 2 s.'],
-    [2_000, 5_000, 'at most 2 s and 5 kB per partition.'],
-  ])(
-    'describes a retention of %i ms and %i bytes, and its losses',
-    async (retentionMs, retentionBytes, text) => {
-      giveView('ListTopics', { topics: [{ name: 't', retentionMs, retentionBytes }] });
-      const { out, err } = await seriatim('subscription', 'describe', 't', 's');
-      expect(out).toContain(`Retention\tas the topic's: ${text}`);
-      expect(err).toContain('5 consumers, at least 6 messages lost to retention\n');
-    },
-  );
+    [0, 'no limit'],
+    [2_000, '2 s'],
+  ])('describes an expiry that follows a retention of %i ms, and its losses', async (retentionMs, text) => {
+    giveView('ListTopics', { topics: [{ name: 't', retentionMs }] });
+    const { out, err } = await seriatim('subscription', 'describe', 't', 's');
+    expect(out).toContain(`until they are settled, or older than the topic's retention (${text})\n`);
+    expect(err).toContain('5 consumers, at least 6 messages lost to retention\n');
+  });
 
   it('shows the reason of a failure without its stack, and the note of an operator whole', async () => {
     const why = 'Traceback:\n  File "a.py"\nKeyError: 7';

@@ -78,7 +78,7 @@ describe.each([10, 11])('at feature level %d', (level) => {
   ])(
     'create refuses a subscription with a risky %s, until ensure has raised it',
     async (name, older, newer) => {
-      await finish(subscription({ name, ...older }));
+      await finish(subscription({ name, ...older }, { named: name === 'poison_policy' ? [] : [name] }));
       const declare = (ensure: boolean) =>
         finish(subscription({ name, ...newer }, { named: [name], ensure }));
       await expect(declare(false)).rejects.toMatchObject({ code: 'SUBSCRIPTION_EXISTS' });
@@ -87,15 +87,34 @@ describe.each([10, 11])('at feature level %d', (level) => {
     },
   );
 
+  it('takes an expiry only at level 11', async () => {
+    await finish(subscription({ name: 'waits' }));
+    const expiring = { topic: 't', name: 'waits', expireAfterMs: HOUR };
+    const calls = [
+      () => subscription({ ...expiring, name: 'expires' }),
+      () => subscription(expiring, { ensure: true }),
+      () => ask('AlterSubscription', { subscription: expiring, changed: ['expire_after_ms'] }),
+    ];
+    const answers = [];
+    for (const call of calls)
+      answers.push(
+        await finish(call()).then(
+          (one) => one.subscription?.expireAfterMs,
+          ({ code }) => code,
+        ),
+      );
+    expect(answers).toEqual(level === 11 ? [HOUR, 0, HOUR] : Array(3).fill('UNSUPPORTED'));
+  });
+
   it('create only reports fewer attempts before a group is parked', async () => {
-    await finish(subscription({ name: 'parks' }));
+    await finish(subscription({ name: 'parks', maxDeliveries: 5 }));
     const { report } = await finish(subscription({ name: 'parks', retryForMs: Number.MAX_SAFE_INTEGER }));
     expect(report?.kept).toEqual([{ setting: 'retry_for_ms', found: '0', wanted: 'forever' }]);
   });
 
   it('create adds targets, also at the same moment, and none if it fails', async () => {
     const steps = { name: 'emits', steps: true };
-    await finish(subscription({ ...steps, emitsTo: ['t'] }));
+    await finish(subscription({ ...steps, emitsTo: ['t'] }, { named: ['timers_in_order'] }));
     await expect(
       finish(subscription({ ...steps, emitsTo: ['dead'], timersInOrder: true })),
     ).rejects.toThrow();

@@ -25,8 +25,8 @@ export type Rules<Values, Found = Values> = { readonly [Name in keyof Values]-?:
 /** A setting whose value is not the wanted one. */
 export interface Difference<Name extends string = string> {
   readonly name: Name;
-  /** The option of `seriatim … alter` that sets the wanted value. */
-  readonly option: string;
+  /** The options of `seriatim … alter` that set the wanted value. */
+  readonly options: readonly string[];
   /** Both as the command line takes them. */
   readonly found: string;
   readonly wanted: string;
@@ -50,12 +50,18 @@ export function compareSettings<Name extends string, Values extends Record<Name,
     const rule = rules[name] as Rule<SettingValue, Values>;
     const isSafer = rule.isSafer?.(value, found[name], found) ?? false;
     const isRisk = isSafer && (rule.isRisk?.(found) ?? false);
-    const option = setting.option.replace(/<.*/, () => texts.wanted);
-    return { name, option, ...texts, isSafer, isRisk };
+    return { name, options: [optionFor(setting, value)], ...texts, isSafer, isRisk };
   });
 }
 
+/** The option of the command line that gives a setting this value. */
+export const optionFor = (setting: Pick<Setting, 'option' | 'words'>, value: SettingValue): string =>
+  setting.option.replace(/<.*/, () => textOf(setting, value));
+
 export const isHigher = (wanted: number, found: number): boolean => wanted > found;
+/** For a limit where 0 means none. */
+export const isLooser = (wanted: number, found: number): boolean =>
+  wanted === 0 || (found > 0 && wanted > found);
 export const always = (): boolean => true;
 
 /**
@@ -79,8 +85,10 @@ export function namedFields<Name extends string>(
 }
 
 /** The command that gives `what` the wanted values. `what` is as in `subscription orders mail`. */
-const alterCommand = (what: string, differences: readonly Difference[]): string =>
-  `npx seriatim ${what.replace(' ', ' alter ')} ${differences.map(({ option }) => option).join(' ')}`;
+function alterCommand(what: string, differences: readonly Difference[]): string {
+  const all = new Set(differences.flatMap(({ options }) => options));
+  return `npx seriatim ${what.replace(' ', ' alter ')} ${[...all].join(' ')}`;
+}
 
 /** What CreateTopic and CreateSubscription say of differences. Empty if there are none. */
 export const hintOf = (what: string, differences: readonly Difference[]): string =>

@@ -5,7 +5,6 @@ import {
   optionName,
   POISON_POLICY_PARK,
   POISON_POLICY_SKIP,
-  protoName,
   RefusalError,
   SUBSCRIPTION_SETTINGS,
   type SubscriptionInfo,
@@ -20,9 +19,13 @@ import { catchUpAll } from '../catch-up-all.ts';
 import { removedBeforeStart } from '../removed-before-start.ts';
 import {
   changesOf,
+  checkExpiry,
   settingsOf,
   subscriptionInfo,
+  valuesOf,
   withDefaults,
+  withExpiryPair,
+  withImplied,
   withSafeDefaults,
 } from '../subscription-requests.ts';
 import {
@@ -31,12 +34,19 @@ import {
   type Difference,
   hintOf,
   isHigher,
+  isLooser,
   namedFields,
+  optionFor,
   type Rules,
 } from './comparison.ts';
 import { type Declared, declare } from './declare.ts';
 
 type Values = Required<Pick<SubscriptionInfo, SubscriptionSetting>>;
+
+interface Found extends Values {
+  /** The least time of retries without `retryFor`, once `maxDeliveries` is raised. */
+  readonly attemptsMs: number;
+}
 
 const NAMES = Object.keys(SUBSCRIPTION_SETTINGS) as SubscriptionSetting[];
 /** These can be named, but never change. The meta command compares them. */
@@ -47,16 +57,17 @@ type Field = SubscriptionSetting | (typeof FIXED)[number];
 const skips = ({ poisonPolicy }: Values): boolean => poisonPolicy === POISON_POLICY_SKIP;
 const isOn = (wanted: boolean): boolean => wanted;
 
-const RULES: Rules<Values> = {
+const RULES: Rules<Values, Found> = {
   maxDeliveries: { isSafer: isHigher, isRisk: skips },
-  // It replaces `maxDeliveries`, so turning it on can end the retries earlier.
-  retryForMs: { isSafer: (wanted, found, all) => wanted >= (found || sumOfBackoffs(all)), isRisk: skips },
+  // It replaces `maxDeliveries`, so turning it on or off can end the retries earlier.
+  retryForMs: {
+    isSafer: (wanted, found, { attemptsMs }) =>
+      wanted === 0 ? attemptsMs > found : wanted >= (found || attemptsMs),
+    isRisk: skips,
+  },
   poisonPolicy: { isSafer: (wanted) => wanted === POISON_POLICY_PARK, isRisk: always },
   retainUnread: { isSafer: isOn, isRisk: always },
-  expireAfterMs: {
-    isSafer: (wanted, found) => found > 0 && (wanted === 0 || wanted > found),
-    isRisk: always,
-  },
+  expireAfterMs: { isSafer: isLooser, isRisk: always },
   timersInOrder: { isSafer: isOn, isRisk: always },
   // The wanted list includes the found one.
   emitsTo: { isSafer: always },
@@ -68,10 +79,11 @@ const RULES: Rules<Values> = {
 
 export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' | 'CreateSubscription'> = {
   async DeclareSubscription(context, declaration, deadline, caller) {
-    const { subscription: request, named, ensure, firstOnly } = declaration;
+    const { subscription: given, named, ensure, firstOnly } = declaration;
     const { state, subscriptions } = context;
-    if (request === null) throw new RefusalError('INVALID_REQUEST', 'subscription is missing');
-    const fields = namedFields<Field>([...NAMES, ...FIXED], request, named);
+    if (given === null) throw new RefusalError('INVALID_REQUEST', 'subscription is missing');
+    const fields = namedFields<Field>([...NAMES, ...FIXED], given, named);
+    const request = withSafeDefaults(given, fields);
     const require = (asked: Partial<CreateSubscriptionRequest>, task: string): void => {
       for (const need of subscriptionAdmin(asked)) caller.require('DeclareSubscription', need, task);
     };
@@ -85,11 +97,11 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
       async create() {
         if (firstOnly) refuseSuccessor(context, request);
         require(request, 'create the subscription');
-        return create(context, withSafeDefaults(request, fields), deadline);
+        return create(context, request, deadline);
       },
       compare(found) {
         if (fields.includes('steps')) refuseOtherSteps(request, found);
-        return compare(request, fields, subscriptionInfo(state, found));
+        return compare(context, request, fields, subscriptionInfo(state, found));
       },
       async raise(found, differences) {
         const names = differences.map(({ name }) => name);
@@ -104,16 +116,17 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
   },
 
   /** Clients of 0.2.0 call this. They expect a hint for each difference, and no refusal. */
-  async CreateSubscription(context, request, deadline, caller) {
+  async CreateSubscription(context, given, deadline, caller) {
     const { state } = context;
-    const fields = namedFields(NAMES, request, []);
-    const found = await create(context, withSafeDefaults(request, fields), deadline);
+    const fields = namedFields(NAMES, given, []);
+    const request = withSafeDefaults(given, fields);
+    const found = await create(context, request, deadline);
     const present = subscriptionInfo(state, found).emitsTo ?? [];
     const { size } = new Set([...present, ...(request.emitsTo ?? [])]);
     const grows = size > present.length && size <= EMIT_TOPICS_MAX;
     if (grows) await raise(context, found, request, ['emitsTo'], caller, deadline);
     const subscription = subscriptionInfo(state, (grows && state.subscriptionById(found.id)) || found);
-    const differences = compare(request, fields, subscription);
+    const differences = compare(context, request, fields, subscription);
     const hints = [hintOf(whatOf(request), differences), targetsHint(request, subscription)];
     return { subscription, hint: hints.filter((hint) => hint !== '').join('\n') };
   },
@@ -132,25 +145,53 @@ function create(
 
 /** Further targets are no difference, because several programs may add theirs. */
 function compare(
+  { state }: ApiContext,
   request: CreateSubscriptionRequest,
   fields: readonly Field[],
   subscription: SubscriptionInfo,
 ): Difference<SubscriptionSetting>[] {
-  const {
-    steps = false,
-    emitsTo = [],
-    timersInOrder = false,
-    retryForMs = 0,
-    expireAfterMs = 0,
-  } = subscription;
-  const found: Values = { ...subscription, emitsTo, timersInOrder, retryForMs, expireAfterMs };
+  const { steps = false, emitsTo = [], timersInOrder = false, retryForMs = 0 } = subscription;
+  checkExpiry(state, { ...request, steps });
+  const retentionMs = state.topic(request.topic)?.retentionMs ?? 0;
+  const filled = withDefaults({ timersInOrder: false, retryForMs: 0, ...request, steps });
   const all = {
-    ...withDefaults({ timersInOrder: false, retryForMs: 0, expireAfterMs: 0, ...request, steps }),
+    ...filled,
     emitsTo: [...new Set([...emitsTo, ...(request.emitsTo ?? [])])],
+    expireAfterMs: expiryAge(filled, retentionMs),
   };
-  const wanted = Object.fromEntries(fields.map((name) => [name, all[name]]));
-  return compareSettings<SubscriptionSetting, Values>(SUBSCRIPTION_SETTINGS, RULES, wanted, found);
+  // One difference says all about the pair.
+  const isSwitch = filled.retainUnread || (subscription.retainUnread && !request.expireAfterMs);
+  const names = withImplied(fields).filter((name) => name !== (isSwitch ? 'expireAfterMs' : 'retainUnread'));
+  const wanted = Object.fromEntries(names.map((name) => [name, all[name]]));
+  const byAttempts = names.includes('maxDeliveries') && !all.retryForMs;
+  const maxDeliveries = Math.max(subscription.maxDeliveries, byAttempts ? all.maxDeliveries : 0);
+  const found: Found = {
+    ...subscription,
+    emitsTo,
+    timersInOrder,
+    retryForMs,
+    expireAfterMs: expiryAge(subscription, retentionMs),
+    attemptsMs: sumOfBackoffs({ ...subscription, maxDeliveries }),
+  };
+  const differences = compareSettings<SubscriptionSetting, Found>(
+    SUBSCRIPTION_SETTINGS,
+    RULES,
+    wanted,
+    found,
+  );
+  if (!all.retryForMs) return differences;
+  // `--max-deliveries` alone would turn the retries by time off.
+  const retryFor = optionFor(SUBSCRIPTION_SETTINGS.retryForMs, all.retryForMs);
+  return differences.map((one) =>
+    one.name === 'maxDeliveries' ? { ...one, options: [...one.options, retryFor] } : one,
+  );
 }
+
+/** The `expireAfter` that has the same effect as the pair. 0: retention waits for ever. */
+const expiryAge = (
+  { retainUnread, expireAfterMs }: CreateSubscriptionRequest,
+  retentionMs: number,
+): number => (retainUnread ? 0 : expireAfterMs || retentionMs);
 
 function refuseSuccessor({ state }: ApiContext, { topic, name }: CreateSubscriptionRequest): void {
   const found = state.topic(topic);
@@ -176,8 +217,8 @@ async function raise(
 ): Promise<boolean> {
   const { state, subscriptions } = context;
   const topic = requireTopic(state, request.topic);
-  const change = { subscription: request, changed: names.map(protoName) };
-  const { emitsTo: moreTargets, ...settings } = changesOf(state, topic, found, change);
+  const values = valuesOf(request, withExpiryPair(names));
+  const { emitsTo: moreTargets, ...settings } = changesOf(state, topic, found, values);
   const addsTargets = names.includes('emitsTo');
   const isOnlyTargets = addsTargets && names.length === 1;
   const why = isOnlyTargets
@@ -191,7 +232,7 @@ async function raise(
 }
 
 /** The least time for which a subscription without `retryFor` retries a message. */
-function sumOfBackoffs({ maxDeliveries, backoffMs, backoffMaxMs }: Values): number {
+function sumOfBackoffs({ maxDeliveries, backoffMs, backoffMaxMs }: SubscriptionInfo): number {
   let sum = 0;
   for (let pause = 0; pause < maxDeliveries - 1; pause++)
     sum += Math.min(backoffMaxMs, backoffMs * 2 ** pause);

@@ -16,6 +16,7 @@ import {
   type Difference,
   hintOf,
   isHigher,
+  isLooser,
   namedFields,
   type Rules,
 } from './comparison.ts';
@@ -30,9 +31,6 @@ const SETTINGS = {
   ...TOPIC_SETTINGS,
 };
 const NAMES = Object.keys(SETTINGS) as Name[];
-
-/** For a limit where 0 means none. */
-const isLooser = (wanted: number, found: number): boolean => wanted === 0 || (found > 0 && wanted > found);
 
 const RULES: Rules<Values> = {
   partitions: { isSafer: isHigher },

@@ -9,7 +9,10 @@ import { appliedFigures, type CountLater, SubscriptionMeter } from './subscripti
 
 export interface SubscriptionReportsOptions extends LaterStaysOptions {
   readonly outboxes: Pick<Outboxes, 'figures' | 'isBlocked' | 'isStuck' | 'stuckGroups' | 'stuckSend'>;
-  readonly holds: { keptFor(subscription: number): KeptMessages | undefined };
+  readonly holds: {
+    keptFor(subscription: number): KeptMessages | undefined;
+    knows(subscription: number): boolean;
+  };
   readonly subscriptions: Pick<PartitionSubscriptions, 'dispatchers'>;
 }
 
@@ -72,6 +75,7 @@ export class SubscriptionReports {
         groupsReady: survey?.ready ?? 0,
         groupsBlocked: outboxes.stuckGroups(id).length,
         kept: holds.keptFor(id),
+        ...(!holds.knows(id) && { keptUnknown: true }),
         stuckSend: outboxes.stuckSend(id),
       });
     }

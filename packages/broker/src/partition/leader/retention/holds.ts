@@ -1,6 +1,6 @@
 import type { BacklogState } from '../../../contracts/backlog-survey.ts';
 import type { KeptMessages } from '../../../contracts/repair.ts';
-import { expiryOf } from '../../../contracts/subscription.ts';
+import { expiryOf, SQS_SUBSCRIPTION } from '../../../contracts/subscription.ts';
 import { Round } from '../../../runtime/tasks/round.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import type { GroupKey } from '../../state/group-key.ts';
@@ -15,9 +15,6 @@ import type { LeaderContext } from '../term/leader-context.ts';
 import { FirstUnsettled, type Unsettled } from './first-unsettled.ts';
 import { RecordAges, type RecordAgesOptions } from './record-ages.ts';
 import { bytesFrom, sizeLimitOf } from './retention.ts';
-
-/** The subscription of an SQS queue. It has always asked for its messages to expire. */
-const SQS_SUBSCRIPTION = 'sqs';
 
 type Shared = 'clockTrusted' | 'definitions' | 'hasExpiryLevel' | 'isSpaceLow' | 'state' | 'term';
 
@@ -42,6 +39,7 @@ export class Holds {
   readonly #firsts = new WeakMap<SubscriptionProgress, FirstUnsettled>();
   readonly #round: Round;
   #kept = new Map<number, KeptMessages>();
+  #searched = new Set<number>();
 
   constructor(options: HoldsOptions) {
     this.#options = options;
@@ -52,6 +50,11 @@ export class Holds {
   /** What the last search has found for a subscription. */
   keptFor(subscription: number): KeptMessages | undefined {
     return this.#kept.get(subscription);
+  }
+
+  /** False if {@link keptFor} says nothing: no search with a trusted clock has covered it yet. */
+  knows(subscription: number): boolean {
+    return this.#searched.has(subscription);
   }
 
   /** Retention must keep the records from this offset on. Only with `byAge` does anything expire. */
@@ -106,6 +109,7 @@ export class Holds {
     for (const { progress } of this.list().filter(isNearLimit))
       await this.#firstOf(progress).search(this.#startOf(progress, clockTrusted()));
     this.#kept = new Map();
+    this.#searched = new Set(clockTrusted() ? waitedFor(this.#options).map(({ id }) => id) : []);
     for (const { group, overdue, progress, refusesFor, sizeRatio } of this.list().filter(isNearLimit))
       this.#kept.set(progress.id, {
         overdue,

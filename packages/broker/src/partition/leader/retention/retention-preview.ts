@@ -6,7 +6,7 @@ import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions
 import { positionPreview } from '../operator/position-preview.ts';
 import { FirstUnsettled } from './first-unsettled.ts';
 import { expiryIn, type Holds, type HoldsOptions, waitedFor } from './holds.ts';
-import { decideRetention, sizeLimitOf } from './retention.ts';
+import { bytesFrom, decideRetention, sizeLimitOf } from './retention.ts';
 
 export interface RetentionPreviewOptions extends HoldsOptions {
   readonly holds: Pick<Holds, 'ages'>;
@@ -25,7 +25,7 @@ export async function previewRetention(
   // would not ask for confirmation. So it assumes the worst: such a subscription holds nothing back.
   if (!change.deleted) for (const { id } of staying) subscriptions.requireDispatcher(id);
   const defined = staying.filter(({ id }) => subscriptions.isDefined(id));
-  const end = await lowWatermarkAfter(options, change, defined);
+  const { end, fullBacklogs } = await effectOf(options, change, defined);
   const unsettled: RetentionPreview['unsettled'][number][] = [];
   for (const progress of staying) {
     const dispatcher = subscriptions.dispatcher(progress.id);
@@ -38,15 +38,16 @@ export async function previewRetention(
   const messages = Math.max(0, end - state.lowWatermark);
   // Another leader may have settled or stored messages meanwhile.
   await term.confirm();
-  return { messages, unsettled };
+  return { messages, unsettled, ...(fullBacklogs.length > 0 && { fullBacklogs }) };
 }
 
-async function lowWatermarkAfter(
+/** `end` is the low watermark after the change. */
+async function effectOf(
   options: RetentionPreviewOptions,
   { expireAfterMs, retentionBytes, retentionMs, subscription }: RetentionChange,
   subscriptions: readonly SubscriptionProgress[],
-): Promise<number> {
-  const { holds, log, settings, state } = options;
+): Promise<{ readonly end: number; readonly fullBacklogs: readonly SubscriptionProgress['id'][] }> {
+  const { hasExpiryLevel, holds, log, settings, source, state } = options;
   const expiryOf = ({ id }: SubscriptionProgress): number =>
     id === subscription ? expireAfterMs || retentionMs : expiryIn(options, id, retentionMs);
   const keepsLimits = retentionMs === settings().retentionMs && retentionBytes === settings().retentionBytes;
@@ -57,16 +58,20 @@ async function lowWatermarkAfter(
   const limits = { retentionMs, retentionBytes: sizeLimitOf(retentionBytes, state) };
   const cutAt = (neededFrom: number): number =>
     decideRetention(ages.segments(retentionMs), limits, ages.time(retentionMs), neededFrom).lowWatermark;
+  const fillsLimit = (offset: number): boolean =>
+    retentionBytes > 0 && hasExpiryLevel() && bytesFrom(source.segments(), offset) >= limits.retentionBytes;
+  const fullBacklogs: SubscriptionProgress['id'][] = [];
   let needed = Number.POSITIVE_INFINITY;
   let unsure = Number.POSITIVE_INFINITY;
   for (const progress of subscriptions) {
     const first = new FirstUnsettled(log, progress);
     const start = ages.endOfOlder(expiryOf(progress));
     const offset = (): number => first.from(start)?.offset ?? Number.POSITIVE_INFINITY;
-    if (offset() >= cutAt(needed)) continue;
+    if (offset() >= cutAt(needed) && !fillsLimit(offset())) continue;
     if (await first.search(start)) needed = Math.min(needed, offset());
     else unsure = Math.min(unsure, offset());
+    if (fillsLimit(offset())) fullBacklogs.push(progress.id);
   }
-  if (unsure >= cutAt(needed)) return cutAt(needed);
+  if (unsure >= cutAt(needed)) return { end: cutAt(needed), fullBacklogs };
   throw new RefusalError('NOT_READY', "a partition can't find its first unsettled message now; try again");
 }

@@ -200,6 +200,8 @@ public enum ErrorCode {
    * space is low. The message names the subscription and the group.
    */
   BACKLOG_FULL(true),
+  /** The change has a consequence that the request has not accepted. The message says which. */
+  CONFIRMATION_NEEDED(false),
   /** The client has refused an argument or a setting. */
   INVALID_ARGUMENT(false),
   /** The producer's buffer is full, or too many calls wait for replies. */

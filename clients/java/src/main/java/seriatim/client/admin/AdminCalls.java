@@ -923,9 +923,23 @@ public abstract class AdminCalls {
     transport.call(method, request.build(), false);
   }
 
-  /** Raises the cluster's feature level. After this, nodes can't return to an earlier version. */
+  /**
+   * Raises the cluster's feature level. After this, nodes can't return to an earlier version. Level
+   * 11 turns on {@code retainUnread} for all subscriptions but those of SQS queues.
+   * FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see {@code acceptBacklogs}).
+   */
   public FinishUpgradeResult finishUpgrade() {
-    var request = seriatim.proto.v1.FinishUpgradeRequest.newBuilder();
+    var options = new FinishUpgradeOptions();
+    return finishUpgrade(options);
+  }
+
+  /**
+   * Raises the cluster's feature level. After this, nodes can't return to an earlier version. Level
+   * 11 turns on {@code retainUnread} for all subscriptions but those of SQS queues.
+   * FAILED_PRECONDITION: NODE_CONFLICT, CONFIRMATION_NEEDED (see {@code acceptBacklogs}).
+   */
+  public FinishUpgradeResult finishUpgrade(FinishUpgradeOptions options) {
+    var request = options.toWire();
     var method = NodesGrpc.getFinishUpgradeMethod();
     return new FinishUpgradeResult(transport.call(method, request.build(), false));
   }

@@ -24,15 +24,21 @@ public final class PreviewRetentionOptions {
     return this;
   }
 
-  /** A subscription that gives up {@code retainUnread} with the change. Unset: none. */
+  /** A subscription that gives up messages after the change. Unset: none. */
   public PreviewRetentionOptions subscription(String value) {
     wire.setSubscription(WireValues.name(value));
     return this;
   }
 
-  /** The change deletes that subscription, so retention does not wait for its groups either. */
+  /** The change deletes that subscription, so retention waits for none of its messages. */
   public PreviewRetentionOptions deleted(boolean value) {
     wire.setDeleted(value);
+    return this;
+  }
+
+  /** The age at which that subscription gives up a message. 0: the topic's retention. */
+  public PreviewRetentionOptions expireAfter(Duration value) {
+    wire.setExpireAfterMs(WireValues.millis(value));
     return this;
   }
 

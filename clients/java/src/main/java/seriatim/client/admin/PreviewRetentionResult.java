@@ -21,6 +21,14 @@ public final class PreviewRetentionResult {
     return WireValues.list(wire.getUnsettledList(), UnsettledMessages::new);
   }
 
+  /**
+   * The subscriptions whose unsettled messages would hold back the whole size limit of a partition.
+   * That partition would refuse producers with BACKLOG_FULL.
+   */
+  public List<String> fullBacklogs() {
+    return List.copyOf(wire.getFullBacklogsList());
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof PreviewRetentionResult that && wire.equals(that.wire);

@@ -114,7 +114,7 @@ public final class SubscriptionInfo {
     return Duration.ofMillis(wire.getRetryForMs());
   }
 
-  /** If it is above 0, {@code retainUnread} is false. */
+  /** Only without {@code retainUnread}. 0 then stands for the topic's retention. */
   public Duration expireAfter() {
     return Duration.ofMillis(wire.getExpireAfterMs());
   }

@@ -38,7 +38,10 @@ public final class SubscriptionSettings {
     return this;
   }
 
-  /** Failures of a message after which the policy applies, 1 to 1,000; 0: 5. */
+  /**
+   * Failures of a message after which the policy applies, 1 to 1,000; 0: 5. A request that names
+   * this field without {@code retryFor} turns that off, so that the number is in force.
+   */
   public SubscriptionSettings maxDeliveries(int value) {
     wire.setMaxDeliveries(WireValues.number(value));
     changed.add("max_deliveries");
@@ -123,7 +126,8 @@ public final class SubscriptionSettings {
    * Only with {@code steps}: a handler gets its timer before each message of the group that was
    * stored at or after the due time, also in a backlog. So the timer's message can come ahead of
    * its place, with a higher sequence than the next message has. Its time stamp is its due time.
-   * Without the setting, that happens only while a group has about 768 fired and pending timers.
+   * Without the setting, that happens only while a group has about 768 fired and pending timers. It
+   * is the default, so false counts only if the request names this field.
    */
   public SubscriptionSettings timersInOrder(boolean value) {
     wire.setTimersInOrder(value);
@@ -144,9 +148,9 @@ public final class SubscriptionSettings {
   }
 
   /**
-   * Retention does not wait for unsettled messages that are older than this many milliseconds, even
-   * if their group is parked. Those that it removes count as lost. 0: see {@code retainUnread}. Not
-   * with {@code steps} or {@code retainUnread}.
+   * Retention does not wait for unsettled messages that are older than this, even if their group is
+   * parked. Those that it removes count as lost. At least a second; 0: it waits for ever. Not with
+   * {@code steps} or {@code retainUnread}.
    */
   public SubscriptionSettings expireAfter(Duration value) {
     wire.setExpireAfterMs(WireValues.millis(value));
