@@ -31,8 +31,6 @@ export interface BacklogSurvey {
   /** See StuckGroups. */
   readonly stuck: number;
   readonly oldest: OldestMessages;
-  /** Unlike the totals, it includes the losses of groups that wait, which nobody reads. */
-  readonly lost: number;
 }
 
 /** Renews the surveys of all partitions. Those that take long end in the background. */

@@ -55,6 +55,7 @@ describe.each([
       },
       config: {
         segmentBytes: 2_000,
+        segmentIndexStrideBytes: 500,
         segmentPieceBytes: 500,
         freeBytesRefuse: 1,
         freeBytesStop: 0,
@@ -95,6 +96,9 @@ describe.each([
     expect(views.length).toBeGreaterThan(5);
     expect(views[0]?.savedBytes === 0).toBe(form === 'plain');
     expect(views.at(-1)?.nextOffset).toBe(300);
+    const [least = -1, most = -1] = views[0]?.partFrom?.(0) ?? [];
+    expect([least > 0, most > 0.9, least <= most]).toEqual([true, true, true]);
+    expect(views[0]?.partFrom?.(views[0].nextOffset - 1)[1]).toBeLessThan(least);
     const meta = {
       index: entries.length as Index,
       term: 1 as Term,

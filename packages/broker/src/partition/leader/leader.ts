@@ -24,6 +24,7 @@ import { SubscriptionReports } from './operator/subscription-reports.ts';
 import { ReplyExpirer } from './replies/reply-expirer.ts';
 import { ReplyWaits } from './replies/reply-waits.ts';
 import { BacklogGate } from './retention/backlog-gate.ts';
+import { ExpiredMessages } from './retention/expired-messages.ts';
 import { Holds } from './retention/holds.ts';
 import { RetentionCheck } from './retention/retention-check.ts';
 import { previewRetention, type RetentionPreviewOptions } from './retention/retention-preview.ts';
@@ -84,6 +85,7 @@ export class Leader {
   readonly #wakes: ScheduledWakes;
   readonly #idExpiry: IdExpiry;
   readonly #expiry: GroupExpiry;
+  readonly #expired: ExpiredMessages;
   readonly #preview: RetentionPreviewOptions;
 
   constructor(options: LeaderOptions) {
@@ -134,6 +136,7 @@ export class Leader {
     const carrier = new StateCarrier({ ...context, idleGroups });
     const retention = new RetentionCheck({ ...context, administration, carrier, holds, subscriptions });
     this.reports = new SubscriptionReports({ ...context, holds, subscriptions });
+    this.#expired = new ExpiredMessages({ ...context, subscriptions });
     this.#preview = { ...context, holds, subscriptions };
 
     this.replyWaits = new ReplyWaits({ ...context, subscriptions });
@@ -160,6 +163,7 @@ export class Leader {
       this.replyWaits.start();
       this.#replyExpirer.start();
       holds.searchIfIdle();
+      this.#expired.start();
       this.#startUpkeep();
     });
   }
@@ -222,6 +226,7 @@ export class Leader {
     for (const dispatcher of this.subscriptions.dispatchers.values()) dispatcher.tidy();
     const rounds = [
       this.retention.run(),
+      this.#expired.round.runIfIdle(),
       this.#cleaner.round.runIfIdle(),
       this.#replyExpirer.round.runIfIdle(),
       this.#timerCleaner.round.runIfIdle(),

@@ -176,10 +176,15 @@ export class PendingBatch {
   }
 
   #receipt(): AppendAnswer {
-    // The long text would otherwise travel once for each run.
-    const errors = this.#errors;
-    if (errors.length === this.batch.runs && errors[0] && errors.every(({ code }) => code === 'BACKLOG_FULL'))
-      return appendRefusal('BACKLOG_FULL', errors[0].message);
+    // The long text of a full backlog would otherwise travel once for each run.
+    const [first] = this.#errors;
+    const isFull = first?.code === 'BACKLOG_FULL' || first?.code === 'DISK_FULL';
+    if (
+      isFull &&
+      this.#errors.length === this.batch.runs &&
+      this.#errors.every(({ code }) => code === first.code)
+    )
+      return appendRefusal(first.code, first.message);
     if (this.duplicatesInFlight > 0) this.#status = this.#status.map((status) => status % IN_FLIGHT);
     const rows = this.#rows(this.#errors);
     const receipt = this.#verdicts === null ? rows : { ...rows, verdicts: this.#verdicts };

@@ -68,7 +68,7 @@ export class GroupPositions {
 
   /**
    * Moves the row's offset over other groups' records, up to the head in flight. Retention then
-   * knows without a read where a failed group's messages begin.
+   * needs few reads to find the first message of many failed groups.
    */
   pointAtHead(group: ActiveGroup): void {
     const { pool, progress } = this.#options;

@@ -116,6 +116,8 @@ export class SubscriptionDispatcher {
   readonly letters: DeadLetterSender;
   /** Null for a subscription without steps. */
   readonly timers: TimerTurns | null;
+  /** The lost messages, with those that no read has met yet. ExpiredMessages counts them. */
+  lostMin = 0;
   readonly #context: DispatchContext;
   /** Ends with the generation. */
   readonly #portion: Term;
@@ -224,7 +226,7 @@ export class SubscriptionDispatcher {
    */
   get totals(): Backlog {
     // A step counts when its state can be read, and its emits count as unsent.
-    return backlogOf(this.state, this.#states === null ? this.progress : this.applied);
+    return backlogOf(this.state, this.#states === null ? this.progress : this.applied, this.lostMin);
   }
 
   /** See DispatchContext.unsent. */

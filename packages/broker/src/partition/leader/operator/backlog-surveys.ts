@@ -15,7 +15,7 @@ const REST_MILLISECONDS_MAX = 30_000;
 /** An older survey says nothing about the present. Scrapes come at least every two minutes. */
 const AGE_MILLISECONDS_MAX = 150_000;
 
-const NO_BACKLOG: BacklogSurvey = { ready: 0, stuck: 0, oldest: {}, lost: 0 };
+const NO_BACKLOG: BacklogSurvey = { ready: 0, stuck: 0, oldest: {} };
 
 export interface BacklogSurveysOptions extends Pick<LeaderContext, 'clock' | 'term'> {
   readonly outboxes: Pick<Outboxes, 'isBlocked' | 'isStuck'>;

@@ -4,7 +4,7 @@ import { FirstItems } from '../../../runtime/first-items.ts';
 import { SIZES } from '../../../runtime/sizes.ts';
 import type { RecordRun } from '../../read/run-cursor.ts';
 import { plainLength } from '../../state/compressed-append.ts';
-import { EVERY_GROUP, type GroupKey, groupOfKey, keyOfGroup, UNGROUPED_KEY } from '../../state/group-key.ts';
+import { EVERY_GROUP, type GroupKey, groupOfKey, keyOfGroup } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import {
   FLAG_BEHIND,
@@ -56,7 +56,6 @@ export class BacklogWalk {
   readonly #active: ReadonlySet<GroupKey>;
   readonly #unscanned = new Set<GroupKey>();
   #ready = 0;
-  #lost: number;
 
   /** `isBlocked`: true if the outbox keeps the group from getting messages. */
   constructor(dispatcher: SubscriptionDispatcher, isBlocked: (key: GroupKey) => boolean) {
@@ -65,7 +64,6 @@ export class BacklogWalk {
     this.#slices = new Walk(dispatcher, 'surveys');
     this.#now = delayTime(dispatcher.clock);
     this.#active = new Set(dispatcher.groups.active.keys());
-    this.#lost = dispatcher.progress.lost;
   }
 
   /** Leaves out what the log can't give now. Rejects only if the term ends. */
@@ -79,7 +77,7 @@ export class BacklogWalk {
       await this.#readHeads(first);
       oldest[state] = Math.max(0, Math.round(this.#dispatcher.clock.wallTime() - first.timestamp));
     }
-    return { ready: this.#ready, oldest, lost: this.#lost };
+    return { ready: this.#ready, oldest };
   }
 
   async #visitActive(): Promise<void> {
@@ -95,7 +93,7 @@ export class BacklogWalk {
   }
 
   async #visitBehind(): Promise<void> {
-    const { progress, state } = this.#dispatcher;
+    const { progress } = this.#dispatcher;
     if (progress.rows.behind === 0) return;
     // A sweep would move rows during the walk, and a group would count twice.
     const rows = progress.rows.copy();
@@ -105,7 +103,6 @@ export class BacklogWalk {
         const key = rows.key(row);
         if ((rows.flags(row) & FLAG_BEHIND) === 0 || this.#active.has(key)) return;
         if (this.#hasMessages(key)) this.#countUnread(key);
-        else this.#countRemoved(key, state.lastSequenceOf(key));
       },
     );
   }
@@ -153,9 +150,7 @@ export class BacklogWalk {
     for (const { key, from } of oldest.unread.take()) {
       if (from >= oldest.offset) return;
       const head = await this.#dispatcher.log.head(key, from).catch(orElse(null));
-      if (head === null) continue;
-      note(oldest, head.offset, head.timestamp);
-      this.#countRemoved(key, head.sequence - 1);
+      if (head !== null) note(oldest, head.offset, head.timestamp);
     }
   }
 
@@ -213,17 +208,6 @@ export class BacklogWalk {
     if (row >= 0 && progress.rows.isRetrying(row)) return 'retrying';
     if ((flags & FLAG_POSTPONED) !== 0) return 'postponed';
     return isHeld ? 'running' : 'ready';
-  }
-
-  /** Counts the loss of a group that is behind, and whose messages up to `sequence` are gone. */
-  #countRemoved(key: GroupKey, sequence: number): void {
-    const { groups, progress, state } = this.#dispatcher;
-    const { rows } = progress;
-    // The holder of an active group can still settle removed messages.
-    if (key === UNGROUPED_KEY || groups.active.has(key) || (rows.flagsOf(key) & FLAG_BEHIND) === 0) return;
-    const { next, routeEpoch, settled } = rows.row(rows.find(key));
-    if (next >= state.lowWatermark || routeEpoch !== state.routeEpochOf(key)) return;
-    if (state.deleted.endOf(key) <= next) this.#lost += Math.max(0, sequence - settled);
   }
 }
 

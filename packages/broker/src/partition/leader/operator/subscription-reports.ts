@@ -38,7 +38,7 @@ export class SubscriptionReports {
       yield {
         subscription: id,
         unsettled: totals.unsettled,
-        lost: Math.max(totals.lost, survey?.lost ?? 0),
+        lost: totals.lost,
         parked: progress.rows.parked,
         retrying: progress.rows.retrying,
         running: groups.leases.size,
@@ -69,7 +69,6 @@ export class SubscriptionReports {
       const survey = dispatcher && this.surveys.of(dispatcher);
       figures.push({
         ...measured,
-        lost: Math.max(measured.lost, survey?.lost ?? 0),
         oldest: survey?.oldest,
         oldestUnsettledMs: Math.max(0, ...Object.values(survey?.oldest ?? {})),
         groupsReady: survey?.ready ?? 0,

@@ -4,7 +4,7 @@ import { SIZES } from '../../../runtime/sizes.ts';
 import type { LogReader } from '../../read/log-reader.ts';
 import { cutBefore, type RecordRun } from '../../read/run-cursor.ts';
 import { plainLength } from '../../state/compressed-append.ts';
-import { EVERY_GROUP, type GroupKey, groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
+import { EVERY_GROUP, type GroupKey, groupOfKey, NO_KEY, UNGROUPED_KEY } from '../../state/group-key.ts';
 import type { EntriesFound } from '../../state/memory-tail.ts';
 import { firstUnsettled, type SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_BEHIND } from '../../state/subscription-rows.ts';
@@ -47,7 +47,7 @@ export class FirstUnsettled {
   readonly #gaps = new Map<GroupKey, Range & { readonly isHead: boolean }>();
   /** It has no unsettled message, unless a group was rewound since. */
   #settled: Range & { readonly rewinds: number } = { from: 0, to: 0, rewinds: 0 };
-  /** What the last search from the floor has found. */
+  /** The last message that was found to be the first. */
   #found: Unsettled | null = null;
 
   constructor(log: LogReader, progress: SubscriptionProgress) {
@@ -59,24 +59,30 @@ export class FirstUnsettled {
   from(start: number): Unsettled | null {
     const { state } = this.#log;
     const { from, to } = this.#settledFrom(start);
+    const found = this.#found;
+    // Usually the same group waits for long, and no row needs a visit.
+    if (found?.group !== undefined && found.offset === to && this.#positionOf(found.group.key) <= to)
+      return found;
     let offset = Math.max(to, this.#progress.floor);
-    let key: GroupKey | null = null;
-    for (const group of this.#behind(to)) {
-      if (group.offset > offset || (group.offset === offset && key !== null)) continue;
+    let head = NO_KEY;
+    this.#eachBehind(to, offset, (group) => {
+      if (group.offset < offset) head = NO_KEY;
+      if (this.#isHead(group)) head = group.key;
       offset = group.offset;
-      key = this.#isHead(group) ? group.key : null;
-    }
+      return offset;
+    });
     this.#settled = { from, to: Math.min(offset, state.nextOffset), rewinds: this.#progress.rewinds };
     if (offset >= state.nextOffset) return null;
-    if (key !== null) return { offset, group: { key, name: state.nameOf(key) } };
-    const group = this.#found?.offset === offset ? this.#found.group : undefined;
-    return group !== undefined && this.#positionOf(group.key) <= offset ? { offset, group } : { offset };
+    if (head === NO_KEY) return { offset };
+    this.#found = { offset, group: { key: head, name: state.nameOf(head) } };
+    return this.#found;
   }
 
   /** Makes {@link from} exact. False: a read has failed, or a further search has to go on. */
   async search(start: number): Promise<boolean> {
     const { rows } = this.#progress;
     for (const key of this.#gaps.keys()) if ((rows.flagsOf(key) & FLAG_BEHIND) === 0) this.#gaps.delete(key);
+    if (this.from(start)?.group !== undefined) return true;
     if (!(await this.#readHeads(start).catch(orElse(false)))) return false;
     const first = this.from(start);
     if (first === null || first.group !== undefined) return true;
@@ -89,10 +95,11 @@ export class FirstUnsettled {
     // One more than is read: it says where the groups begin that stay unread.
     const unread = new FirstItems<Behind>(SIZES.retentionHeads + 1, (a, b) => a.offset - b.offset);
     let first = Math.max(to, this.#progress.floor);
-    for (const group of this.#behind(to)) {
-      if (this.#isHead(group)) first = Math.min(first, group.offset);
+    this.#eachBehind(to, first, (group) => {
+      if (this.#isHead(group)) first = group.offset;
       else unread.add(group);
-    }
+      return first;
+    });
     for (const [read, { key, offset }] of unread.take().entries()) {
       if (offset >= first) break;
       if (read === SIZES.retentionHeads) return false;
@@ -141,20 +148,24 @@ export class FirstUnsettled {
     return isValid ? known : { from, to: from };
   }
 
-  /** The groups that are behind, and may have messages from `start` on. */
-  *#behind(start: number): Generator<Behind> {
+  /**
+   * Visits the groups that are behind, and may have a message from `start` to `last`. Each visit
+   * returns the new `last`.
+   */
+  #eachBehind(start: number, last: number, visit: (group: Behind) => number): void {
     const { state } = this.#log;
     const { rows } = this.#progress;
-    for (let row = 0, left = rows.behind; left > 0 && row < rows.count; row++) {
+    for (let row = 0, left = rows.behind, end = last; left > 0 && row < rows.count; row++) {
       if ((rows.flags(row) & FLAG_BEHIND) === 0) continue;
       left--;
+      if (rows.next(row) > end) continue;
       const key = rows.key(row);
       // After a reset during a search these rows are old, and the group may have left memory.
       if (key !== UNGROUPED_KEY && !state.names.has(groupOfKey(key))) continue;
       const next = Math.max(start, rows.next(row));
       const gap = this.#gaps.get(key);
       const offset = gap !== undefined && gap.from <= next ? Math.max(next, gap.to) : next;
-      if (offset <= state.lastOffsetOf(key)) yield { key, offset };
+      if (offset <= Math.min(end, state.lastOffsetOf(key))) end = visit({ key, offset });
     }
   }
 

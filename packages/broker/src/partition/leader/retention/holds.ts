@@ -63,13 +63,13 @@ export class Holds {
     return Math.min(...firsts.map((first) => first?.offset ?? Number.POSITIVE_INFINITY));
   }
 
-  /** The holds, the oldest first. It reads nothing. `addedBytes` are on their way into the log. */
+  /** The holds, the oldest first, unless no limit is near. It reads nothing. `addedBytes` are on their way into the log. */
   list(addedBytes = 0): Hold[] {
     const { clockTrusted, hasExpiryLevel, isSpaceLow, settings, source, state } = this.#options;
     const { retentionBytes, retentionMs } = settings();
-    if (retentionMs === 0 && retentionBytes === 0) return [];
     const byAge = clockTrusted();
     const tooOld = byAge ? this.ages.endOfOlder(retentionMs) : 0;
+    if (retentionBytes === 0 && tooOld <= state.lowWatermark) return [];
     const limit = sizeLimitOf(retentionBytes, state);
     const segments = source.segments();
     const holds = waitedFor(this.#options).flatMap((progress): Hold | [] => {

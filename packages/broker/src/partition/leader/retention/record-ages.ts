@@ -51,6 +51,8 @@ export class RecordAges {
       const older = this.#olderThan(period);
       const since = this.time(period) - period;
       if (older.needsSearch(since, period)) await succeeds(older.search(since));
+      // This notes the moment from which records with a future stamp age.
+      this.segments(period);
     }
   }
 

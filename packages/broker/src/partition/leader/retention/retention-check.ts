@@ -94,8 +94,11 @@ export class RetentionCheck {
     const segments = holds.ages.segments(retentionMs);
     const limits = { retentionMs, retentionBytes: sizeLimitOf(retentionBytes, state) };
     const wallTime = byAge ? holds.ages.time(retentionMs) : null;
-    const needed = Math.min(holds.neededFrom(byAge), this.#youngFrom(segments), end);
-    return decideRetention(segments, limits, wallTime, needed);
+    const needed = Math.min(this.#youngFrom(segments), end);
+    const due = decideRetention(segments, limits, wallTime, needed);
+    // The holds may need a visit of many rows.
+    if (!this.#removes(due)) return due;
+    return decideRetention(segments, limits, wallTime, Math.min(needed, holds.neededFrom(byAge)));
   }
 
   /**

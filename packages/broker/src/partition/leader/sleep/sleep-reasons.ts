@@ -89,7 +89,7 @@ function moveReasons(options: SleepReasonsOptions): ReasonOf {
     const route = routeEpochOf(names.view(group));
     const own = records.routeEpoch(group);
     if (route !== 0 && (isFormer ? route <= own : route !== own)) return MOVING;
-    // Retention keeps these messages while an earlier stay is parked, and looks only in memory.
+    // A leader of 0.2.0 keeps these messages for a parked earlier stay, but looks only in memory.
     if (!isFormer && !isRead(group)) return MOVING;
     const mayEnd = isFormer || !(timers.has(group) || steps.hasValue(group));
     const stamp = records.lastTimestamp(group);

@@ -1,8 +1,6 @@
 import { DEFAULT_TOPIC_SETTINGS } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
-import { neededFrom } from '../../../../src/partition/leader/retention/retention-check.ts';
-import { definition, FakeDefinitions } from '../../fake-definitions.ts';
 import { type Setup, settle } from '../../setup.ts';
 import { store } from '../append/appending.ts';
 import type { FakeConsumer } from './fake-consumer.ts';
@@ -205,40 +203,6 @@ describe('a subscription and retention', () => {
     expect(await lag(setup)).toMatchObject({ lost: 2, unsettled: 1 });
     await settleAll(setup, two);
     expect(await lag(setup)).toMatchObject({ lost: 2, unsettled: 0 });
-  });
-
-  it('keeps what it has not settled when it retains that, the furthest group included', async () => {
-    const setup = await subscribed({ maxDeliveries: 1 });
-    const definitions = new FakeDefinitions();
-    const needed = () => neededFrom(definitions, setup.partition.state.subscriptions);
-    definitions.set(definition(1));
-    expect(needed()).toBe(Number.POSITIVE_INFINITY);
-    definitions.change(1, { retainUnread: true });
-    expect(needed()).toBe(0);
-    await produce(setup, 'a1 b1 b2 c1');
-    const one = await consumer(setup, 'one');
-    const [first] = one.open.filter(({ content }) => content === 'b:1');
-    if (first === undefined) throw new Error('b:1 was not delivered');
-    one.nack(first);
-    one.ackAll();
-    await turn(setup);
-    await progress(setup);
-    // b is parked at its head, all else is settled.
-    expect(needed()).toBe(1);
-  });
-
-  it('is taken to retain while the leader has not heard of its definition, until it hears of its deletion', async () => {
-    const setup = await subscribed();
-    const { definitions } = setup;
-    const needed = () => neededFrom(definitions, setup.partition.state.subscriptions);
-    expect(needed()).toBe(Number.POSITIVE_INFINITY);
-    definitions.lag(1);
-    expect(needed()).toBe(0);
-    definitions.remove(1);
-    expect(needed()).toBe(Number.POSITIVE_INFINITY);
-    expect(setup.partition.state.subscriptions.get(1)).toBeDefined();
-    await pass(setup, 10_000);
-    expect(setup.partition.state.subscriptions.get(1)).toBeUndefined();
   });
 
   it('keeps what a rewind or a pin needs that is accepted and not applied', async () => {

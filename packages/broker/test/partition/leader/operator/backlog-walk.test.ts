@@ -5,16 +5,7 @@ import { timeSlices } from '../../../../src/runtime/time-slices.ts';
 import type { Setup } from '../../setup.ts';
 import { awake, sleep, subscribe, withGroups } from '../../sleep/sleeping.ts';
 import { store } from '../append/appending.ts';
-import {
-  consumer,
-  nextLeader,
-  pass,
-  produce,
-  progress,
-  remove,
-  subscribed,
-  turn,
-} from '../dispatch/subscribed.ts';
+import { consumer, nextLeader, pass, produce, progress, subscribed, turn } from '../dispatch/subscribed.ts';
 
 const HOUR = 3_600_000;
 
@@ -89,19 +80,6 @@ it('has no ready group in a paused subscription', async () => {
   const setup = await subscribed({ paused: true });
   await produce(setup, 'a1 b1');
   expect((await surveyed(setup)).survey).toMatchObject({ ready: 0, oldest: { paused: 1_000 } });
-});
-
-it('counts the losses of parked groups before anybody resolves them', async () => {
-  const setup = await subscribed();
-  await produce(setup, 'a1 b1');
-  const one = await consumer(setup, 'one');
-  for (const message of [...one.open]) one.reject(message);
-  await produce(setup, 'a2 b2 c1 c2 c3 c4');
-  one.ackAll();
-  await progress(setup);
-  expect((await surveyed(setup)).lost).toBe(0);
-  await remove(setup, 3);
-  expect((await surveyed(setup)).lost).toBe(3);
 });
 
 it('counts the groups that are awake although the log is unreadable', async () => {

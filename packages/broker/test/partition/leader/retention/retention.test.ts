@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { decideRetention } from '../../../../src/partition/leader/retention/retention.ts';
+import { bytesFrom, decideRetention } from '../../../../src/partition/leader/retention/retention.ts';
 
 /** Each has 100 records, one every 10 ms. */
 const segments = [1, 2, 3, 4].map((n) => ({
@@ -54,4 +54,17 @@ describe('what retention removes', () => {
       decideRetention(segments, { retentionMs: 0, retentionBytes }, null)?.lowWatermark;
     expect([at(50), at(51), at(100), at(150), at(151), at(1_000)]).toEqual([300, 200, 200, 100, 0, 0]);
   });
+});
+
+it('the bytes from a record on are a part of its segment, within the bounds of the index', () => {
+  const common = { lastIndex: 0, lastTimestamp: 0, closed: true, endOfOlder: () => -1 };
+  const first = { ...common, firstOffset: 100, nextOffset: 200, bytes: 400, savedBytes: 600 };
+  const rest = [
+    { ...common, nextOffset: 200, bytes: 5 },
+    { ...common, nextOffset: 210, bytes: 70 },
+  ];
+  const from = (offset: number): number => bytesFrom([first, ...rest], offset);
+  expect([0, 100, 150, 200, 205, 210].map(from)).toEqual([1_075, 1_075, 575, 70, 35, 0]);
+  expect(bytesFrom([{ ...first, partFrom: () => [0, 0.125] }], 150)).toBe(125);
+  expect(bytesFrom([{ ...first, partFrom: () => [0.75, 1] }], 150)).toBe(750);
 });
