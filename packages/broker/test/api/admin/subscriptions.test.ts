@@ -45,6 +45,13 @@ describe('administration of subscriptions', () => {
     expect(slow.subscription).toMatchObject({ backoffMs: 60_000, backoffMaxMs: 60_000 });
   });
 
+  it('lets the queue of an SQS endpoint of 0.2.0 give up its messages', async () => {
+    const { call } = setUp();
+    const retains = async (name: string) =>
+      (await call('CreateSubscription', { ...NEW, name })).subscription?.retainUnread;
+    expect([await retains('sqs'), await retains('other')]).toEqual([false, true]);
+  });
+
   it.each([
     [{ start: 1, startOffset: 5 }, 'INVALID_SUBSCRIPTION'],
     [{ start: 2, startTimeMs: 5 }, 'INVALID_SUBSCRIPTION'],

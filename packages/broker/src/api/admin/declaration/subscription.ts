@@ -11,7 +11,7 @@ import {
   type SubscriptionSetting,
 } from '@seriatim/protocol';
 import type { Caller } from '../../../access/caller.ts';
-import type { SubscriptionView } from '../../../contracts/subscription.ts';
+import { SQS_SUBSCRIPTION, type SubscriptionView } from '../../../contracts/subscription.ts';
 import { subscriptionAdmin } from '../../call-table.ts';
 import type { ApiContext, Handlers } from '../../context.ts';
 import { readyTopic, requireTopic } from '../../look-up.ts';
@@ -119,7 +119,11 @@ export const SUBSCRIPTION_DECLARATION_HANDLERS: Handlers<'DeclareSubscription' |
   async CreateSubscription(context, given, deadline, caller) {
     const { state } = context;
     const fields = namedFields(NAMES, given, []);
-    const request = withSafeDefaults(given, fields);
+    // This call can't name a false, and an SQS queue must give up its messages at its retention.
+    const request = withSafeDefaults(
+      given,
+      given.name === SQS_SUBSCRIPTION ? [...fields, 'retainUnread'] : fields,
+    );
     const found = await create(context, request, deadline);
     const present = subscriptionInfo(state, found).emitsTo ?? [];
     const { size } = new Set([...present, ...(request.emitsTo ?? [])]);
