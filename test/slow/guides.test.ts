@@ -90,7 +90,7 @@ function asDocumented(defaults: object): Record<string, string> {
   return Object.fromEntries(
     Object.entries(defaults).map(([name, value]) => {
       const short = name.replace(/(Milliseconds|Ms)$/, '');
-      return [short, short === name || value === 'off' ? `${value}` : timeOption(value)];
+      return [short, short === name ? `${value}` : timeOption(value)];
     }),
   );
 }
@@ -167,12 +167,17 @@ describe('the client reference', () => {
     expect(tableOf('NewTopic')).toMatchObject(asDocumented({ partitions, ...DEFAULT_TOPIC_SETTINGS }));
     const created = await broker.cluster.admin.subscriptions.create({ topic: 't', name: 's' });
     const documented = defaultsOf('NewSubscription');
-    expect(Object.keys(documented)).toHaveLength(12);
+    expect(Object.keys(documented)).toHaveLength(13);
+    const withSteps = await broker.cluster.admin.subscriptions.create({
+      topic: 't',
+      name: 'steps',
+      steps: true,
+    });
     const steps = {
       steps: created.steps ?? false,
-      timersInOrder: created.timersInOrder ?? false,
+      timersInOrder: withSteps.timersInOrder,
       emitsTo: created.emitsTo ?? 'none',
-      retryFor: created.retryForMilliseconds ?? 'off',
+      expireAfter: created.expireAfterMilliseconds ?? 0,
     };
     expect(
       asDocumented({ ...created, ...steps, deadLetterTopic: created.deadLetterTopic || 'none' }),

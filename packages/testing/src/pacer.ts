@@ -36,6 +36,8 @@ const UNSENT_MILLISECONDS_MAX = 60_000;
 const EMITTING_MILLISECONDS_MAX = 10_000;
 /** With `retryFor`, `drain` stretches a pause to this fraction of the time since the first failure. */
 const STRETCH_FRACTION = 0.2;
+/** It does so only after the message has failed for this long, in milliseconds. */
+const STRETCH_AFTER_MILLISECONDS = 60_000;
 /** With `retryFor: 'forever'`, `drain` gives up on a message that has failed this often. */
 const ENDLESS_FAILURES_MAX = 20;
 const BEFORE_TIMER = 'use advance to let that time pass, or end retries sooner with maxDeliveries';
@@ -142,7 +144,7 @@ export class Pacer {
     }
   }
 
-  /** Goes to the next retries in one jump. The pauses grow, so an hour needs about 25 attempts. */
+  /** Goes to the next retries in one jump. The pauses grow, so an hour needs about 30 attempts. */
   async #leap(): Promise<void> {
     await this.advance(STORE_MILLISECONDS);
     if (!this.#hasLongRetries() || this.#leases().length > 0 || this.#sending().length > 0) return;
@@ -160,6 +162,7 @@ export class Pacer {
         const streak = dispatcher.progress.rows.streaks.get(key);
         if (!dispatcher.settings().retryForMilliseconds || !streak?.since) return end;
         const failing = clock.wallTime() - streak.since - streak.postponed;
+        if (failing < STRETCH_AFTER_MILLISECONDS) return end;
         return Math.max(end, clock.now() + Math.floor(failing * STRETCH_FRACTION));
       }),
     );

@@ -141,8 +141,8 @@ export class TestBroker {
    * Lets time pass until each message is handled, or its group is parked, paused or postponed. It
    * ignores subscriptions without a consumer, and timers that are not due.
    *
-   * With `retryFor`, which is an hour by default, it stretches a pause to a fifth of the time since
-   * the first failure. So that hour takes about 25 attempts. {@link advance} makes all of them.
+   * With `retryFor`, which is an hour by default, it stretches pauses after a minute of failures, to
+   * a fifth of that time. So the hour takes about 30 attempts. {@link advance} skips none.
    *
    * Throws INVALID_ARGUMENT if there is no consumer at all, or if a timer would fire while a group
    * waits. Throws DEADLINE if a handler hangs, a consumer takes no messages, or a target keeps

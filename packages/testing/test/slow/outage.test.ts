@@ -38,7 +38,7 @@ it('needs no option and no operator when a partner is down for 20 minutes for ha
   await broker.advance('1m');
   expect([...arrived.values()]).toEqual(groups.map(() => 'abcd'));
   expect(await broker.parked()).toEqual([]);
-});
+}, 180_000);
 
 it('sets retryFor, keeps it through another change, and turns it off', async () => {
   await using broker = await TestBroker.start();

@@ -142,7 +142,8 @@ it.each(RESOLUTIONS.slice(1))('%j holds if the running attempt then succeeds', a
 
 describe.each(RESOLUTIONS.slice(1))('%j while a loop holds later messages', (resolution, next) => {
   it.each(['fails', 'succeeds'])('waits for the attempt, which %s', async (end) => {
-    const { broker, admin, consumer, resolve, repair } = await setUp('a1 a2', { backoff: '1m' });
+    const exactPause = { backoff: '1m', retryFor: 0 } as const;
+    const { broker, admin, consumer, resolve, repair } = await setUp('a1 a2', exactPause);
     await consumer.close();
     const loop = broker.cluster.consumer({ topic: 't', subscription: 's' });
     const held: ConsumedMessage[] = [];
