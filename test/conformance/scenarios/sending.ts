@@ -274,12 +274,12 @@ async function fullBacklog(trial: Trial): Promise<void> {
   await topics.alter(topic, { retentionBytes: 1_024 });
   let tries = 0;
   // A retry that is on its way at the deadline has an unknown outcome.
-  const refused = await trial.until('a send that is refused for certain', async () => {
+  const refused = await trial.until('a certain refusal that names the subscription', async () => {
     const send = { op: 'send', topic, group: `hasty-${++tries}`, values: ['refused'] } as const;
     const answer = await trial.answer('a send to a full partition', hasty.ask(send));
-    return !answer.ok && answer.code === 'BACKLOG_FULL' && answer.outcome === 'not-applied' && answer;
+    return !answer.ok && answer.outcome === 'not-applied' && answer.message.includes('"forgotten"') && answer;
   });
-  expectEqual(`the subscription is in "${refused.message}"`, refused.message?.includes('forgotten'), true);
+  expectError('a send to a full partition', refused, 'BACKLOG_FULL', 'DEADLINE');
   const waiting = numbered('waiting', 3).map((value) => sender.send('a', [value]));
   await trial.succeed(driver, { op: 'send', topic: other, group: 'a', values: ['other topic'] });
   expectEqual('the sends that wait for space', sender.unanswered, waiting.length);
