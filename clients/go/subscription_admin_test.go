@@ -26,6 +26,27 @@ func TestRetryForReachesTheNodeInMilliseconds(t *testing.T) {
 	failsWith(t, create(-time.Hour), ErrInvalidArgument, NotApplied)
 }
 
+func TestOnlyAnOptionNamesAFalseOrAZero(t *testing.T) {
+	n := startNode(t, func(n *fakeNode) { n.subscribes = true })
+	steps := NewSteps(NewTopic(n.client(), "t", Text()), "s", Text(), Text())
+	for want, options := range map[string][]SubscriptionOption{
+		"[steps] 0":                               nil,
+		"[steps] 60000":                           {WithExpireAfter(time.Minute), WithRetainUnread(true)},
+		"[expire_after_ms retry_for_ms steps] 0":  {WithRetryFor(0), WithExpireAfter(0)},
+		"[retain_unread timers_in_order steps] 0": {WithRetainUnread(false), WithTimersInOrder(false)},
+	} {
+		created := errorInBackground(func() error {
+			return steps.CreateWith(t.Context(), SubscriptionConfig{}, options...)
+		})
+		request, call := next[*pb.DeclareSubscriptionRequest](n)
+		equal(t, fmt.Sprint(request.Named, request.Subscription.ExpireAfterMs), want)
+		call.refuse(codes.NotFound, ErrUnknownTopic)
+		failsWith(t, receive(t, created), ErrUnknownTopic, NotApplied)
+	}
+	withoutUnit := steps.CreateWith(t.Context(), SubscriptionConfig{}, WithExpireAfter(3600))
+	failsWith(t, withoutUnit, ErrInvalidArgument, NotApplied)
+}
+
 func TestCreateAndEnsureGiveTheNodesReport(t *testing.T) {
 	n := startNode(t, func(n *fakeNode) { n.subscribes = true })
 	topic := numbers(n)

@@ -98,6 +98,21 @@ def test_a_declaration_names_the_given_settings_also_if_they_are_0(node, client,
     assert topic.ensure == subscription.ensure == (method == "ensure")
 
 
+def test_a_subscription_names_a_false_and_an_expiry(node, client):
+    subscription = client.topic("t").subscription("s")
+    subscription.create(retain_unread=False, retry_for=None, expire_after=timedelta(minutes=1))
+    [request] = node.asked.queue
+    assert request.named == ["retain_unread", "retry_for_ms", "expire_after_ms"]
+    assert request.subscription.expire_after_ms == 60_000
+
+
+@pytest.mark.parametrize("settings", [{"expire_after": 7}, {"retain_unread": None}])
+@pytest.mark.parametrize("method", ["create", "alter"])
+def test_a_missing_unit_or_value_gives_up_no_message(client, method, settings):
+    with pytest.raises(SeriatimError, match="INVALID_ARGUMENT"):
+        getattr(client.topic("t").subscription("s"), method)(**settings)
+
+
 @pytest.mark.parametrize(
     ("field", "texts", "values"),
     [
@@ -106,6 +121,7 @@ def test_a_declaration_names_the_given_settings_also_if_they_are_0(node, client,
         ("poison_policy", ("skip", "park"), (PoisonPolicy.SKIP, PoisonPolicy.PARK)),
         ("emits_to", ("", "mail,audit"), ([], ["mail", "audit"])),
         ("retain_unread", ("false", "true"), (False, True)),
+        ("expire_after_ms", ("1h", "0"), (timedelta(hours=1), None)),
         ("max_deliveries", ("5", "7"), (5, 7)),
         ("dead_letter_topic", ("", "true"), ("", "true")),
     ],

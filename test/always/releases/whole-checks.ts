@@ -7,7 +7,7 @@ import { expect, onTestFinished } from 'vitest';
 import { FEATURE_LEVEL, FLOOR_LEVEL } from '../../../packages/broker/src/meta/levels.ts';
 import { seriatim } from '../../support/command.ts';
 import { newCluster } from '../../support/restored-cluster.ts';
-import { contentsOf } from './contents.ts';
+import { type Contents, contentsOf } from './contents.ts';
 import { goOn } from './going-on.ts';
 import type { Recording } from './recordings.ts';
 import { loadRecording, ReleaseCluster } from './release-cluster.ts';
@@ -20,6 +20,15 @@ export function unpacked(name: string): string {
   loadRecording(name, directory);
   return directory;
 }
+
+/** Finishing the upgrade lets retention wait for all subscriptions but those of SQS queues. */
+const switched = (contents: Contents): Contents =>
+  Object.fromEntries(
+    Object.entries(contents).map(([key, value]) => [
+      key,
+      key.endsWith('/sqs') ? value : value.replace('retainUnread=false', 'retainUnread=true'),
+    ]),
+  );
 
 /** It uses the recordings' ports. */
 export async function expectDataOpens(recorded: Recording): Promise<void> {
@@ -43,14 +52,14 @@ export async function expectDataOpens(recorded: Recording): Promise<void> {
   await nodes[1].stop();
   const refilled = new Cluster({ endpoints: endpoints.slice(0, 1), quiet: true });
   onTestFinished(() => refilled.close());
-  expect(await contentsOf(refilled, recorded)).toEqual(contents);
+  expect(await contentsOf(refilled, recorded)).toEqual(switched(contents));
   if (level < LEVEL_WITH_EXTRAS) {
     // That release never ended a group.
     const listed = await refilled.admin.topics.list();
     const topics = listed.filter((topic) => !topic.name.startsWith(UNFINISHED));
     expect([...new Set(topics.map(({ groupTtlMs }) => groupTtlMs))]).toEqual([THOUSAND_YEARS]);
   }
-  expect(await goOn(refilled, recorded)).toEqual(afterwards);
+  expect(await goOn(refilled, recorded)).toEqual(switched(afterwards));
 
   const backup = await seriatim(endpoints.slice(0, 1), 'backup', 'create', join(directory, 'backup'));
   expect(backup.code, backup.stderr).toBe(0);
@@ -60,6 +69,7 @@ export async function expectBackupRestored(recorded: Recording): Promise<void> {
   const backup = join(unpacked(recorded.name), 'backup');
   const { cluster, endpoints, start } = await newCluster([1]);
   await start([backup]);
+  expect((await cluster.admin.nodes.list()).featureLevel).toBe(FLOOR_LEVEL);
   expect(await contentsOf(cluster, recorded)).toEqual(recorded.contents);
   expect(await goOn(cluster, recorded)).toEqual(recorded.afterwards);
 

@@ -427,6 +427,38 @@ test.each([
   ]);
 });
 
+test.each([
+  [{}, { retainUnread: true, retryForMs: 3_600_000 }],
+  [
+    { retainUnread: false, retryForMs: 0 },
+    { retainUnread: false, retryForMs: 0 },
+  ],
+  [
+    { steps: true, timersInOrder: false },
+    { retainUnread: true, timersInOrder: false },
+  ],
+  [{ expireAfterMs: 60_000 }, { retainUnread: false, expireAfterMs: 60_000 }],
+])('/api creates a subscription with %j as %j', async (settings, subscription) => {
+  const post = async (name: string, body: object): Promise<unknown> => {
+    const request = {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+    };
+    return (await fetch(`http://127.0.0.1:${portOf(1)}/api/${name}`, request)).json();
+  };
+  const named = (call: string) => ({
+    topic: 'safe',
+    name: [call, ...Object.keys(settings)].join('-'),
+    ...settings,
+  });
+  await post('CreateTopic', { name: 'safe', partitions: 1 });
+  expect(await post('CreateSubscription', named('create'))).toMatchObject({ subscription, hint: '' });
+  expect(await post('DeclareSubscription', { subscription: named('declare') })).toMatchObject({
+    subscription,
+  });
+});
+
 test('sends with a key and a stream go on through a move and the kill of a leader', async () => {
   const { partition } = await send('lasting', '0', '0');
   const leader = await nodes.leaderOf('t', 1 - partition);

@@ -31,6 +31,10 @@ test("the previous release's clients go on while its nodes are upgraded one at a
       return true;
     });
   };
+  const waiting = async (): Promise<string[]> =>
+    (await cluster.admin.subscriptions.list()).flatMap(({ name, retainUnread }) =>
+      retainUnread ? name : [],
+    );
   const roll = async (program: string, ...ids: number[]): Promise<void> => {
     for (const id of ids) {
       await restartWith(cluster, id, program);
@@ -40,15 +44,29 @@ test("the previous release's clients go on while its nodes are upgraded one at a
   };
 
   await progress();
+  await releasedCommand('topic create events --partitions 1 --retention 1s');
+  await releasedCommand('subscription create events abandoned');
   await roll(current, 1, 2, 3);
   await roll(released, 1, 2, 3);
   expect((await cluster.admin.nodes.list()).featureLevel).toBe(PREVIOUS.level);
   await roll(current, 2, 3);
   expect((await attempt(cluster, 'cluster upgrade --finish')).stderr).toContain('node 1 runs an earlier');
   await roll(current, 1);
-  await command(cluster, 'cluster upgrade --finish');
+  await releasedCommand('produce events --group order-1 --value created');
+  await expect
+    .poll(async () => (await attempt(cluster, 'doctor')).stdout, { timeout: WAIT_MILLISECONDS })
+    .toContain('Subscription abandoned of events keeps');
+  expect(await attempt(cluster, 'cluster upgrade --finish')).toMatchObject({
+    code: 1,
+    stderr: expect.stringContaining('subscription delete events abandoned'),
+  });
+  await expect(releasedCommand('cluster upgrade --finish')).rejects.toThrow('abandoned of events');
+  expect(await waiting()).toEqual(['ledger']);
+  await command(cluster, 'cluster upgrade --finish --yes');
+  expect(await waiting()).toEqual(['ledger', 'abandoned', 'mail']);
   expect((await cluster.admin.nodes.list()).featureLevel).toBe(FEATURE_LEVEL);
   await roll(current, 1, 2, 3);
+  expect(await releasedCommand('read events --group order-1 --until-end')).toContain('created');
   expect(await application.end('SIGTERM'), application.stderr).toBe(0);
   expect(cluster.unexpectedEnds).toEqual([]);
 

@@ -45,7 +45,8 @@ export interface RestoredMeta {
 
 /**
  * Keeps what belongs to the topics and to clients, and nothing about the old nodes. Like any new
- * cluster, this one gets its feature level and its membership when all nodes have registered.
+ * cluster, this one gets its feature level and its membership when all nodes have registered. The
+ * level is that of the backup, and at least the floor.
  */
 export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): RestoredMeta {
   const reading = readImage(image);

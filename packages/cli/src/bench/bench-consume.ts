@@ -90,7 +90,9 @@ export class ConsumeCheck {
   async begin(): Promise<void> {
     const { load, start, timeout } = this.#options;
     const { topic } = load.shape;
-    await this.#admin.subscriptions.create({ topic, name: this.subscription, start }, { timeout });
+    // A run that is killed leaves its subscription behind, and retention must not wait for that.
+    const subscription = { topic, name: this.subscription, start, retainUnread: false };
+    await this.#admin.subscriptions.create(subscription, { timeout });
     if (start === 'earliest') this.#roundEnd = 0;
     this.#taken = this.#options.how === 'run' ? this.#run() : this.#batches();
     // `finish` awaits this promise, but it may fail before that.

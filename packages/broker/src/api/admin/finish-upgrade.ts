@@ -11,8 +11,8 @@ import { retentionFindings } from './retention-findings.ts';
 
 /** The figures of a node that takes longer count as not known. */
 const REPORT_MILLISECONDS = 2_000;
-/** A new leader looks at its backlogs with its first check of retention, by default after 10 s. */
-const WAIT_MILLISECONDS = 12_000;
+/** Time for an election, and for the new leader's first look at its backlogs. */
+const WAIT_MILLISECONDS = 3_000;
 const LOOK_MILLISECONDS = 500;
 /** The list travels in a trailer of gRPC, which some clients limit to 8 KiB. */
 const LIST_BYTES_MAX = 4_000;

@@ -6,6 +6,7 @@ import { decodeCommand, encodeCommand } from '../../../src/meta/command-codec.ts
 import { executeCommand, type MetaCommand } from '../../../src/meta/execute.ts';
 import { readImage, writeImage } from '../../../src/meta/image.ts';
 import { MetaTables } from '../../../src/meta/meta-tables.ts';
+import { MetaState } from '../../../src/meta/state.ts';
 import { finish, ids, topicCommand } from '../fakes.ts';
 import { createCommand } from '../subscription-command.ts';
 
@@ -58,15 +59,26 @@ it('switches once, and alike in a replay and from an image', () => {
   expect(copyOf(replayed).subscriptions.of(ORDERS)).toEqual(replayed.subscriptions.of(ORDERS));
 });
 
+function firstLevelOf(tables: MetaTables): number {
+  const state = new MetaState();
+  state.restore(imageOf(tables));
+  return state.firstLevel;
+}
+
+it('a new cluster begins at level 11', () => {
+  expect(firstLevelOf(applied(REGISTRATIONS))).toBe(11);
+});
+
 it.each([
-  [10, AT_LEVEL_10, undefined],
-  [11, [...AT_LEVEL_10, ...LATER], 11],
-])('a restore of level %i keeps all settings', (level, commands, restoredLevel) => {
+  [10, AT_LEVEL_10],
+  [11, [...AT_LEVEL_10, ...LATER]],
+])('a restore keeps level %i and all settings', (level, commands) => {
   const old = applied(commands);
   const order = { backup: 'a', nodes: ids(3), labels: new Map(), topics: [] };
-  const tables = copyOf(restoredMeta(imageOf(old), order).tables);
-  expect(tables.restoredLevel).toBe(restoredLevel);
-  applied([...REGISTRATIONS, raise(level)], tables);
+  const registrations = REGISTRATIONS.map((one) => ({ ...one, restoredAt: 50 }));
+  const tables = applied(registrations, copyOf(restoredMeta(imageOf(old), order).tables));
+  expect(firstLevelOf(tables)).toBe(level);
+  applied([raise(level)], tables);
   expect(tables.subscriptions.of(ORDERS)).toEqual(old.subscriptions.of(ORDERS));
   expect(waiting(applied([raise(11)], tables))).toEqual(['billing']);
 });

@@ -8,6 +8,7 @@ import { Random } from '../../../src/simulation/random.ts';
 const IDS = [1, 2, 3] as NodeId[];
 const HOUR = 3_600_000;
 const NOTHING = { created: false, changed: [], kept: [] };
+const AS_DECLARED = { ...NOTHING, removedMessages: 0 };
 
 describe.each([10, 11])('at feature level %d', (level) => {
   const world = new SimulatedCluster(new Random(`declaration ${level}`));
@@ -83,7 +84,7 @@ describe.each([10, 11])('at feature level %d', (level) => {
         finish(subscription({ name, ...newer }, { named: [name], ensure }));
       await expect(declare(false)).rejects.toMatchObject({ code: 'SUBSCRIPTION_EXISTS' });
       expect(names((await declare(true)).report?.changed)).toEqual([name]);
-      expect((await declare(false)).report).toEqual(NOTHING);
+      expect((await declare(false)).report).toEqual(AS_DECLARED);
     },
   );
 
@@ -122,7 +123,7 @@ describe.each([10, 11])('at feature level %d', (level) => {
     for (const { report } of await finish(Promise.all(adding)))
       expect(names(report?.changed)).toEqual(['emits_to']);
     const answer = await finish(subscription({ ...steps, emitsTo: ['a'] }));
-    expect([answer.subscription?.emitsTo?.toSorted(), answer.report]).toEqual([['a', 'b', 't'], NOTHING]);
+    expect([answer.subscription?.emitsTo?.toSorted(), answer.report]).toEqual([['a', 'b', 't'], AS_DECLARED]);
   });
 
   it('calls of ensure at the same moment leave the highest values', async () => {
@@ -173,7 +174,7 @@ describe.each([10, 11])('at feature level %d', (level) => {
     await finish(ask('DeleteSubscription', place));
     await expect(declare()).rejects.toMatchObject({ code: 'UNKNOWN_SUBSCRIPTION' });
     await finish(subscription({ ...place, steps: true }));
-    expect((await declare()).report).toEqual(NOTHING);
+    expect((await declare()).report).toEqual(AS_DECLARED);
   });
 
   it('ensure asks for the right admin only if it has something to change', async () => {
@@ -185,7 +186,7 @@ describe.each([10, 11])('at feature level %d', (level) => {
     const ensure = { ensure: true };
     grant('produce:t');
     expect((await finish(topic({ name: 't', idWindowMs: 60_000 }, ensure))).report?.kept).toHaveLength(1);
-    expect((await finish(subscription({ name: 'rights' }, ensure))).report).toEqual(NOTHING);
+    expect((await finish(subscription({ name: 'rights' }, ensure))).report).toEqual(AS_DECLARED);
     const denied = [
       () => topic({ name: 't' }),
       () => topic({ name: 'a' }, ensure),

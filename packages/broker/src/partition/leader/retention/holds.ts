@@ -52,7 +52,7 @@ export class Holds {
     return this.#kept.get(subscription);
   }
 
-  /** False if {@link keptFor} says nothing: no search with a trusted clock has covered it yet. */
+  /** False if {@link keptFor} says nothing: no search with exact ages has covered it yet. */
   knows(subscription: number): boolean {
     return this.#searched.has(subscription);
   }
@@ -105,11 +105,14 @@ export class Holds {
   }
 
   async #search(): Promise<void> {
-    const { clockTrusted } = this.#options;
+    const { clockTrusted, isSpaceLow, settings } = this.#options;
+    // A new leader searches before its first check of retention.
+    if (!this.ages.isExact(settings().retentionMs) && !isSpaceLow()) await this.ages.search(this.periods());
     for (const { progress } of this.list().filter(isNearLimit))
       await this.#firstOf(progress).search(this.#startOf(progress, clockTrusted()));
     this.#kept = new Map();
-    this.#searched = new Set(clockTrusted() ? waitedFor(this.#options).map(({ id }) => id) : []);
+    const isExact = clockTrusted() && this.ages.isExact(settings().retentionMs);
+    this.#searched = new Set(isExact ? waitedFor(this.#options).map(({ id }) => id) : []);
     for (const { group, overdue, progress, refusesFor, sizeRatio } of this.list().filter(isNearLimit))
       this.#kept.set(progress.id, {
         overdue,

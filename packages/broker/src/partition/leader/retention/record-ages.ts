@@ -17,6 +17,7 @@ export interface RecordAgesOptions extends Pick<LeaderContext, 'acrossTerms' | '
 export class RecordAges {
   readonly #options: RecordAgesOptions;
   readonly #older = new Map<number, OlderRecords>();
+  #searched: readonly number[] = [];
   #isPreview = false;
 
   constructor(options: RecordAgesOptions) {
@@ -54,6 +55,12 @@ export class RecordAges {
       // This notes the moment from which records with a future stamp age.
       this.segments(period);
     }
+    this.#searched = periods;
+  }
+
+  /** False while only the indexes tell the ages for this period. They can miss old records. */
+  isExact(period: number): boolean {
+    return !hasEnd(period) || this.#searched.includes(period);
   }
 
   /** Returns a copy that has searched for these periods. See {@link OlderRecords.forPreview}. */

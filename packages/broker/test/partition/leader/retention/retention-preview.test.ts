@@ -45,6 +45,21 @@ describe('a preview of other limits', () => {
     expect(setup.partition.lowWatermark).toBe(0);
   });
 
+  it('names the subscriptions for which a size limit would refuse producers', async () => {
+    const setup = await parked();
+    await outlast(setup);
+    const fullBacklogs = async (change: object) => {
+      const none = { retentionMs: 0, retentionBytes: 0, subscription: 0, deleted: false };
+      const answer = setup.partition.previewRetention({ ...none, ...change });
+      await turn(setup);
+      return (await answer).fullBacklogs ?? [];
+    };
+    expect(await fullBacklogs({ retentionBytes: 1 })).toEqual([ID]);
+    expect(await fullBacklogs({ retentionBytes: 1e9 })).toEqual([]);
+    expect(await fullBacklogs({ retentionMs: 7 })).toEqual([]);
+    expect(await fullBacklogs({ retentionBytes: 1, subscription: ID, expireAfterMs: RETENTION })).toEqual([]);
+  });
+
   it('counts what a subscription would give up with an expiry', async () => {
     const setup = await parked();
     await outlast(setup);

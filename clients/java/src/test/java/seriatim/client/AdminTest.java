@@ -195,6 +195,17 @@ class AdminTest extends WithFakeNode {
   }
 
   @Test
+  void namesAFalseAZeroAndAnExpiry() throws Exception {
+    var settings = new SubscriptionSettings().retainUnread(false).retryFor(Duration.ZERO);
+    settings.expireAfter(Duration.ofMinutes(1));
+    async(() -> client.admin().createSubscription("t", "s", settings));
+    var request = node.next(SubscriptionsGrpc.getDeclareSubscriptionMethod()).request();
+    var named = List.of("retain_unread", "retry_for_ms", "expire_after_ms");
+    assertEquals(named, request.getNamedList());
+    assertEquals(60_000, request.getSubscription().getExpireAfterMs());
+  }
+
+  @Test
   void takesForeverToTheNodeAndBack() throws Exception {
     for (Duration limit : List.of(Admin.FOREVER, ChronoUnit.FOREVER.getDuration())) {
       var settings = new SubscriptionSettings().retryFor(limit);
