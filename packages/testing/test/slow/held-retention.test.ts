@@ -4,8 +4,8 @@ import { expect, it } from 'vitest';
 import * as library from '../deletion/library.ts';
 import { setUp } from '../deletion/scene.ts';
 
-async function withBriefRetention(settings = {}) {
-  const scene = await setUp(library, settings, { retention: '1m' });
+async function withBriefRetention() {
+  const scene = await setUp(library, {}, { retention: '1m' });
   const findings = async (runbook: number) =>
     (await scene.admin.cluster.overview()).findings.filter(
       (one) => one.topic === 't' && one.runbook === runbook,
@@ -43,7 +43,8 @@ it('names a parked group, and not the healthy one before it', async () => {
 });
 
 it('does not blame a parked group whose message has expired', async () => {
-  const { admin, broker, consumer, findings, send } = await withBriefRetention({ expireAfter: '10m' });
+  const { admin, broker, consumer, findings, send } = await withBriefRetention();
+  await admin.subscriptions.alter('t', 's', { expireAfter: '10m' });
   await admin.subscriptions.create({ topic: 't', name: 'keeps' });
   const worker = consumer();
   void worker.run(() => Promise.reject(new library.RejectMessage('no such customer')));
