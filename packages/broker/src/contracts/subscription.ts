@@ -125,8 +125,6 @@ export interface SubscriptionDefinitions {
   wasDeleted(id: SubscriptionId): boolean;
   /** The topic's subscriptions whose timers a reset has cleared, with the deleted ones. */
   timerClearings(topic: TopicId): readonly TimerClearing[];
-  /** The actions on the whole subscription, the oldest first. */
-  subscriptionActions(id: SubscriptionId): readonly ActionRecord[];
   /**
    * Calls `listener` after a topic's subscription was created, made ready, altered, paused, reset
    * or deleted.

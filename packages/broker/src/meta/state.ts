@@ -460,6 +460,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
     this.#subscriptionListeners.push(listener);
   }
   /** What was done to the whole of a subscription, oldest first. */
+  /** The actions on the whole subscription, the oldest first. */
   subscriptionActions(id: SubscriptionId): readonly ActionRecord[] {
     return this.#tables.subscriptions.actions(id);
   }

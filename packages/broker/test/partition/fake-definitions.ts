@@ -1,6 +1,5 @@
 import type { TopicId } from '../../src/contracts/cluster.ts';
 import type {
-  ActionRecord,
   SubscriptionDefinitions,
   SubscriptionId,
   SubscriptionView,
@@ -31,7 +30,6 @@ export function definition(id: number, settings: Partial<SubscriptionView> = {})
 
 /** Definitions that a test changes by hand. */
 export class FakeDefinitions implements SubscriptionDefinitions {
-  readonly actions: ActionRecord[] = [];
   readonly #views = new Map<SubscriptionId, SubscriptionView>();
   readonly #deleted = new Set<number>();
   readonly #listeners: ((topic: TopicId) => void)[] = [];
@@ -66,9 +64,6 @@ export class FakeDefinitions implements SubscriptionDefinitions {
   }
   timerClearings(): readonly TimerClearing[] {
     return this.subscriptions().flatMap(({ id, clearedIn }) => (clearedIn ? { id, clearedIn } : []));
-  }
-  subscriptionActions(): readonly ActionRecord[] {
-    return this.actions;
   }
   onSubscriptionChange(listener: (topic: TopicId) => void): void {
     this.#listeners.push(listener);
