@@ -8,6 +8,7 @@ const SIMULATIONS = {
   consumers: 'simulate-consumers',
   nodes: 'simulate-nodes',
   operations: 'simulate-operations',
+  retention: 'simulate-retention',
   steps: 'simulate-steps',
   outbox: 'simulate-outbox',
   interruptions: 'simulate-interruptions',

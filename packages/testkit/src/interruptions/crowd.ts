@@ -32,7 +32,7 @@ export async function runCrowd(
   const ofSteps = Object.keys(counterActions(counters));
   const names = actions ?? drawActions(scene, ofSteps);
   world.note(`level ${level}, ${groups.length} groups, actions ${names}`);
-  await form(scene, undefined);
+  await form(scene, undefined, actions === undefined);
   await clients.admin.topics.alter(ORDERS, QUICK_EXPIRY);
   if (random.chance(0.3)) await retain(scene, ORDERS, 1_500);
   if (names.some((name) => ofSteps.includes(name))) await counters.open();

@@ -4,8 +4,10 @@ import type { SubscriptionChanges } from '@seriatim/client';
 import { backUp } from './backups.ts';
 import { SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { type Command, REPLACEMENT } from './delivery-checker.ts';
+import type { Period } from './knowledge.ts';
 import { DEAD_LETTERS, isRemoved, ORDERS, type Stored } from './ledger.ts';
 import { checkRead, checkRoute } from './look-ups.ts';
+import type { Expiry } from './retention-checker.ts';
 import type { Scene } from './scene.ts';
 
 /** `group` is drawn anew each time. */
@@ -15,6 +17,7 @@ type Resolution = 'retry' | 'skip' | 'replace' | 'discard';
 
 const WORK = [ORDERS, SUBSCRIPTION] as const;
 const PARTITIONS_MAX = 3;
+const EXPIRIES: readonly Expiry['after'][] = ['retention', 1_000, 4_000, Number.POSITIVE_INFINITY];
 
 export const ACTIONS: Readonly<Record<string, Action>> = {
   send: (scene, group) => scene.begin(scene.send(group, ['sound', scene.random.pick(['sound', 'flaky'])])),
@@ -59,10 +62,13 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   readGroup: (scene, group) => scene.begin(checkRead(scene, group)),
   alterSubscription: ({ clients, random }) =>
     clients.admin.subscriptions.alter(...WORK, {
-      maxDeliveries: random.pick([1, 2, 5]),
+      ...random.pick([
+        { maxDeliveries: random.pick([1, 2, 5]) },
+        { retryFor: random.pick([100, 3_600_000]) },
+      ]),
       lease: random.pick([1_000, 30_000]),
-      retainUnread: random.chance(0.3),
     }),
+  expiry: (scene) => expireAfter(scene, scene.random.pick(EXPIRIES)),
   deadLetters: (scene) =>
     scene.command({ type: 'policy', group: null }, () =>
       scene.clients.admin.subscriptions.alter(
@@ -78,13 +84,13 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
       scene.clients.admin.subscriptions.pause(...WORK, { group, why, onHint: () => {} });
     // Only these states show that the group is not paused yet, so that the pause gets an entry.
     await (['drained', 'ready', 'held'].includes(state) ? listed(scene, group, pause) : pause(''));
-    scene.checker.waits('paused', group, asked);
+    scene.checker.paused(group, asked);
   },
   resume: (scene, group) => resume(scene, group),
   pauseAll: async (scene) => {
     const asked = scene.now;
     await scene.clients.admin.subscriptions.pause(...WORK, { onHint: () => {} });
-    scene.checker.waits('paused', null, asked);
+    scene.checker.paused(null, asked);
   },
   resumeAll: (scene) => resume(scene, null),
   explain: (scene, group) => parkedHead(scene, group),
@@ -93,19 +99,18 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
   replace: (scene, group) => resolve(scene, group, 'replace'),
   discard: (scene, group) => resolve(scene, group, 'discard'),
   repair: (scene) => repair(scene, scene.random.pick(['retry', 'skip', 'replace', 'discard'])),
-  rewind: (scene, group) => {
-    const sequence = Math.max(1, (scene.ledger.of(group).at(-1)?.sequence ?? 0) - scene.random.below(4));
-    return scene.command({ type: 'rewind', group }, () =>
-      listed(scene, group, (why) => scene.clients.admin.groups.rewind(...WORK, group, sequence, { why })),
+  rewind: async (scene, group) => {
+    const { checker, clients, knowledge, ledger, random } = scene;
+    const sequence = Math.max(1, (ledger.of(group).at(-1)?.sequence ?? 0) - random.below(4));
+    const { horizon } = knowledge;
+    const messages = ledger.of(group).filter((message) => message.sequence >= sequence);
+    await scene.command({ type: 'rewind', group }, () =>
+      listed(scene, group, (why) => clients.admin.groups.rewind(...WORK, group, sequence, { why })),
     );
+    // An acknowledgement that is under way can follow the rewind.
+    checker.reopened(messages, horizon);
   },
-  reset: (scene) => {
-    const start = scene.random.pick(['earliest', 'earliest', 'latest'] as const);
-    const type = start === 'latest' ? 'resetToLatest' : 'reset';
-    return scene.command({ type, group: null }, () =>
-      scene.clients.admin.subscriptions.reset(...WORK, start),
-    );
-  },
+  reset: (scene) => reset(scene, scene.random.pick(['earliest', 'earliest', 'latest'] as const)),
   listActions: (scene, group) => checkActionList(scene, group),
   backup: (scene) => backUp(scene),
 };
@@ -113,23 +118,46 @@ export const ACTIONS: Readonly<Record<string, Action>> = {
 export const QUICK_EXPIRY = { groupTtl: '500ms', cleanupInterval: '500ms' } as const;
 export const SKIP_POLICY: SubscriptionChanges = { poisonPolicy: 'skip', deadLetterTopic: DEAD_LETTERS };
 
-/** Changes a topic's retention. The earlier settings may be in force until this is confirmed. */
-export async function retain(
-  scene: Scene,
-  topic: string,
-  retentionMs: number,
-  retentionBytes = 0,
-): Promise<void> {
+/** Changes a topic's retention. */
+export function retain(scene: Scene, topic: string, retentionMs: number, retentionBytes = 0): Promise<void> {
   const { retentions } = scene.ledger;
+  const earlier = retentions.filter((one) => one.topic === topic);
+  return replaceSetting(scene, earlier, (call) => {
+    retentions.push({ ...call, call, topic, retentionMs, retentionBytes });
+    return scene.clients.admin.topics.alter(topic, { retention: `${retentionMs}ms`, retentionBytes });
+  });
+}
+
+/** Changes when the subscription gives up a message. */
+export function expireAfter(scene: Scene, after: Expiry['after']): Promise<void> {
+  const { expiries } = scene.retention;
+  const isNamed = after !== 'retention' && Number.isFinite(after);
+  const changes = isNamed ? { expireAfter: `${after}ms` } : { retainUnread: after !== 'retention' };
+  return replaceSetting(scene, expiries, (call) => {
+    expiries.push({ ...call, call, after });
+    return scene.clients.admin.subscriptions.alter(...WORK, changes);
+  });
+}
+
+/** The earlier values of a setting may be in force until the call is confirmed. */
+async function replaceSetting(
+  scene: Scene,
+  earlier: readonly (Period & { readonly call: Period })[],
+  set: (call: Period) => Promise<unknown>,
+): Promise<void> {
   // A call that has not returned yet can take effect after this one.
-  const earlier = retentions.filter((one) => one.topic === topic && Number.isFinite(one.call.until));
+  const replaced = earlier.filter(({ call }) => Number.isFinite(call.until));
   const call = { from: scene.now, until: Number.POSITIVE_INFINITY };
-  retentions.push({ ...call, call, topic, retentionMs, retentionBytes });
-  await scene.within(
-    call,
-    scene.clients.admin.topics.alter(topic, { retention: `${retentionMs}ms`, retentionBytes }),
-  );
-  for (const one of earlier) one.until = Math.min(one.until, call.until);
+  await scene.within(call, set(call));
+  for (const one of replaced) one.until = Math.min(one.until, call.until);
+}
+
+export async function reset(scene: Scene, start: 'earliest' | 'latest'): Promise<void> {
+  const { checker, clients, ledger, now } = scene;
+  const type = start === 'latest' ? 'resetToLatest' : 'reset';
+  await scene.command({ type, group: null }, () => clients.admin.subscriptions.reset(...WORK, start));
+  checker.lastResetFrom = Math.max(checker.lastResetFrom, now);
+  if (start === 'earliest') checker.reopened(ledger.all(ORDERS), now);
 }
 
 export function resume(scene: Scene, group: string | null): Promise<void> {
@@ -167,13 +195,10 @@ export async function checkActionList(scene: Scene, group: string): Promise<void
 }
 
 async function parkedHead(scene: Scene, group: string): Promise<Stored | undefined> {
-  const asked = scene.now;
   const explanation = await scene.clients.admin.groups.get(...WORK, group);
   scene.world.note(`${group} is ${explanation.state} behind #${explanation.settledSequence}`);
   const head = scene.checker.explained(explanation);
-  if (explanation.state !== 'parked') return undefined;
-  scene.checker.waits('parked', group, asked, head);
-  return head;
+  return explanation.state === 'parked' ? head : undefined;
 }
 
 async function repair(scene: Scene, type: Resolution): Promise<void> {

@@ -126,7 +126,7 @@ async function rollBack({ ledger, world }: Scene, path: string, backedUpAt: numb
     if (retention.from <= backedUpAt && backedUpAt <= retention.until)
       retention.until = Number.POSITIVE_INFINITY;
   // These checks rest on calls and deliveries that the restore has undone.
-  ledger.onStored = ledger.onFired = ledger.onExpired = () => {};
+  ledger.onStored = ledger.onFired = ledger.onRemoved = () => {};
   thaw();
 }
 

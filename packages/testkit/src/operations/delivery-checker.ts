@@ -6,9 +6,6 @@ import { DEAD_LETTERS, isRemoved, type Ledger, nameOf, ORDERS, type Stored } fro
 /** The value that operators put in the place of a failed message. */
 export const REPLACEMENT = 'replacement';
 
-/** When a group may go on, retention by age still keeps its messages for this long. */
-const GRACE_MILLISECONDS = 60_000;
-
 /** A command that may have taken effect. `group` null: it concerns all groups. */
 export interface Command extends Period {
   readonly type:
@@ -26,42 +23,41 @@ export interface Command extends Period {
   readonly head?: Stored | undefined;
 }
 
-/** A group is known to wait since this time. `group` null: the whole subscription is paused. */
-interface Wait {
-  readonly type: 'parked' | 'paused';
+/** A group is known to be paused since this time. `group` null: the whole subscription is. */
+interface Pause {
   readonly group: string | null;
   readonly since: number;
-  /** The failed message of a parked group. */
-  readonly head: Stored | undefined;
 }
 
 /** What consumers did with a message. */
 interface Handling {
   readonly acknowledgedIn: Set<number>;
+  acknowledgedAt: number;
   delivered: boolean;
+  /** Confirmed resets and rewinds. Each has undone what was settled before its `from`. */
+  readonly reopenings: Period[];
   /** It is durably settled: no lease after this one may have it. */
-  settled?: { readonly at: number; readonly token: LeaseToken };
+  settled?: { readonly at: number; readonly confirmedAt: number; readonly token: LeaseToken };
 }
 
 /** Holds what consumers and operators see against the ledger and the operators' commands. */
 export class DeliveryChecker {
   readonly commands: Command[] = [];
-  /** While a disk is nearly full, retention need not wait for anybody. */
-  readonly fullDisks: Period[] = [];
+  /** When the last confirmed reset began. */
+  lastResetFrom: number = Number.NEGATIVE_INFINITY;
   readonly #ledger: Ledger;
   readonly #knowledge: Knowledge;
   readonly #faults: string[];
   readonly #handlings = new Map<Stored, Handling>();
   /** Each token that was the highest of its group, with the last message of its lease. */
   readonly #tokens = new Map<string, { readonly token: LeaseToken; readonly at: number; last: Stored }[]>();
-  readonly #waits: Wait[] = [];
+  readonly #pauses: Pause[] = [];
 
   constructor(ledger: Ledger, knowledge: Knowledge, faults: string[]) {
     this.#ledger = ledger;
     this.#knowledge = knowledge;
     this.#faults = faults;
     ledger.onStored = (message) => this.#checkLetter(message);
-    ledger.onExpired = (message) => this.#checkExpiry(message);
   }
 
   /** Checks a message that a consumer got, and returns it as it is stored. */
@@ -79,8 +75,8 @@ export class DeliveryChecker {
       .find((one) => one === message || !this.isDone(one, token.generation));
     if (before !== message) fail('order', `before #${before?.sequence}`);
     if (message.removedAt < this.#knowledge.horizon) fail('removed', 'although it is removed');
-    const pauses = this.#waits.filter((wait) => wait.type === 'paused' && (wait.group ?? group) === group);
-    if (pauses.some((wait) => this.#stops(wait, message) && this.#endOf(wait) === undefined))
+    const pauses = this.#pauses.filter((pause) => (pause.group ?? group) === group);
+    if (pauses.some((pause) => this.#stops(pause, message) && !this.#mayHaveEnded(pause)))
       fail('paused', 'although its group is paused');
     const { settled } = handling;
     if (settled !== undefined && isLower(settled.token, token) && !this.#mayRepeat(group, settled.at))
@@ -91,19 +87,28 @@ export class DeliveryChecker {
   }
 
   acknowledged(message: Stored, { generation }: LeaseToken): void {
-    this.#handling(message).acknowledgedIn.add(generation);
+    const handling = this.#handling(message);
+    handling.acknowledgedIn.add(generation);
+    handling.acknowledgedAt = this.#knowledge.now;
   }
 
   /** The broker has confirmed that the message is settled. The request began at `at`. */
   settled(message: Stored, at: number): void {
     const token = this.highestToken(message.group);
-    if (token !== undefined) this.#handling(message).settled = { at, token };
+    if (token !== undefined)
+      this.#handling(message).settled = { at, confirmedAt: this.#knowledge.now, token };
   }
 
-  /** The broker has confirmed that the group waits. The request began at `asked`. */
-  waits(type: Wait['type'], group: string | null, asked: number, head?: Stored): void {
-    const wait = { type, group, since: this.#knowledge.now, head };
-    if (this.#endOf({ ...wait, since: asked }) === undefined) this.#waits.push(wait);
+  /** The broker has confirmed that it delivers these messages again, if they were settled by `from`. */
+  reopened(messages: readonly Stored[], from: number): void {
+    for (const message of messages)
+      this.#handling(message).reopenings.push({ from, until: this.#knowledge.now });
+  }
+
+  /** The broker has confirmed a pause. The request began at `asked`. */
+  paused(group: string | null, asked: number): void {
+    if (!this.#mayHaveEnded({ group, since: asked }))
+      this.#pauses.push({ group, since: this.#knowledge.now });
   }
 
   /** Checks an explanation, and returns the failed message. */
@@ -130,15 +135,34 @@ export class DeliveryChecker {
     );
   }
 
-  #mayBeDropped(message: Stored): boolean {
+  /** False if the subscription certainly still has to handle this message. */
+  mayBeSettled(message: Stored): boolean {
+    const { acknowledgedAt, reopenings } = this.#handling(message);
+    const known = reopenings.filter(({ until }) => until < this.#knowledge.horizon);
+    const since = Math.max(0, ...known.map(({ from }) => from));
+    return acknowledgedAt >= since || this.#mayBeDropped(message, since);
+  }
+
+  /** True if the message was certainly settled at this time, and has been ever since. */
+  staysSettledSince(message: Stored, time: number): boolean {
+    const { settled } = this.#handling(message);
+    return (
+      settled !== undefined && settled.confirmedAt <= time && !this.#mayRepeat(message.group, settled.at)
+    );
+  }
+
+  /** Commands that had ended before `since` don't count. */
+  #mayBeDropped(message: Stored, since = 0): boolean {
     const { group, storedAt } = message;
+    const commands = (type: Command['type']): Command[] =>
+      this.#commandsOn(group, type).filter(({ until }) => until >= since);
     const mayDiscard = ({ until, head }: Command): boolean =>
       storedAt <= until && (head !== undefined || this.#ledger.of(group).some((one) => this.#hasFailed(one)));
     return (
       this.#ledger.of(group, DEAD_LETTERS).some(({ origin }) => origin === message) ||
-      this.#commandsOn(group, 'skip').some(this.#mayResolve(message)) ||
-      this.#commandsOn(group, 'discard').some(mayDiscard) ||
-      this.#commandsOn(group, 'resetToLatest').some(({ until }) => storedAt <= until)
+      commands('skip').some(this.#mayResolve(message)) ||
+      commands('discard').some(mayDiscard) ||
+      commands('resetToLatest').some(({ until }) => storedAt <= until)
     );
   }
 
@@ -172,40 +196,15 @@ export class DeliveryChecker {
       this.#faults.push(`stored once: ${nameOf(letter)} is a second dead letter`);
   }
 
-  #checkExpiry(message: Stored): void {
-    const { horizon, now } = this.#knowledge;
-    const { topic, group, storedAt } = message;
-    if (topic !== ORDERS || this.fullDisks.some(({ until }) => until >= horizon)) return;
-    if (this.#handling(message).acknowledgedIn.size > 0 || this.#mayBeDropped(message)) return;
-    const wait = this.#waits.find((one) => {
-      const end = this.#endOf(one);
-      const keeps = end === undefined || (storedAt < end.from && now < end.from + GRACE_MILLISECONDS);
-      const isReset = this.#commandsOn(group, 'reset').some(({ until }) => until > one.since);
-      const waited = this.#stops(one, message) || this.#isBehind(one.head, message);
-      return (one.group ?? group) === group && one.since < horizon && waited && keeps && !isReset;
-    });
-    if (wait !== undefined)
-      this.#faults.push(`retention: ${nameOf(message)} is removed although its group was ${wait.type}`);
-  }
-
   /** Consumers may handle what they got before a pause. Nodes learn late of a pause of all. */
-  #stops({ group, since }: Wait, message: Stored): boolean {
+  #stops({ group, since }: Pause, message: Stored): boolean {
     return since < (group === null ? message.stampedAfter : message.storedAt);
   }
 
-  #isBehind(head: Stored | undefined, message: Stored): boolean {
-    const messages = this.#ledger.of(message.group);
-    return head !== undefined && messages.indexOf(head) <= messages.indexOf(message);
-  }
-
-  /** The first command that may have ended a wait. */
-  #endOf({ type, group, since }: Wait): Command | undefined {
-    const endsIt = (command: Command): boolean => {
-      if (command.type === 'resume') return type === 'paused' && command.group === group;
-      if (command.type.startsWith('reset')) return true;
-      return type === 'parked' && command.type !== 'policy' && (command.group ?? group) === group;
-    };
-    return this.commands.find((command) => command.until > since && endsIt(command));
+  #mayHaveEnded({ group, since }: Pause): boolean {
+    const endsIt = (command: Command): boolean =>
+      command.type === 'resume' ? command.group === group : command.type.startsWith('reset');
+    return this.commands.some((command) => command.until > since && endsIt(command));
   }
 
   #mayRepeat(group: string, since: number): boolean {
@@ -228,7 +227,12 @@ export class DeliveryChecker {
   }
 
   #handling(message: Stored): Handling {
-    const handling = this.#handlings.get(message) ?? { acknowledgedIn: new Set(), delivered: false };
+    const handling = this.#handlings.get(message) ?? {
+      acknowledgedIn: new Set(),
+      acknowledgedAt: Number.NEGATIVE_INFINITY,
+      delivered: false,
+      reopenings: [],
+    };
     this.#handlings.set(message, handling);
     return handling;
   }

@@ -83,7 +83,7 @@ export const FAULTS: Readonly<Record<string, Action>> = {
       const { capacityBytes } = disk;
       const period = { from: scene.now, until: scene.now + 2_000 + duration(scene) };
       // Nodes look at their free space every 2 s.
-      scene.checker.fullDisks.push({ ...period, until: period.until + 2_000 });
+      scene.retention.fullDisks.push({ ...period, until: period.until + 2_000 });
       scene.knowledge.trouble(period.until - period.from);
       disk.capacityBytes = disk.usedBytes + REFUSE_BYTES + scene.random.pick([-1_500_000, -1, 1_000, 30_000]);
       await scene.sleep(period.until - period.from);

@@ -74,8 +74,7 @@ export class Ledger {
   onChange: (change: Change, node: NodeId) => void = () => {};
   onStored: (message: Stored) => void = () => {};
   onFired: (message: Stored) => void = () => {};
-  /** Called for messages that went by their age. */
-  onExpired: (message: Stored) => void = () => {};
+  onRemoved: (message: Stored) => void = () => {};
   readonly #world: SimulatedCluster;
   readonly #knowledge: Knowledge;
   readonly #logs = new Map<string, Log>();
@@ -225,9 +224,9 @@ export class Ledger {
     const possible = this.retentions.filter(
       ({ topic, until }) => topic === message.topic && until >= horizon,
     );
-    if (possible.some(({ retentionBytes }) => retentionBytes > 0)) return;
-    if (possible.some(({ retentionMs }) => retentionMs > 0 && message.stampedAfter + retentionMs <= now))
-      this.onExpired(message);
+    const isDue = ({ retentionBytes, retentionMs }: Retention): boolean =>
+      retentionBytes > 0 || (retentionMs > 0 && message.stampedAfter + retentionMs <= now);
+    if (possible.some(isDue)) this.onRemoved(message);
     else
       this.#fail(`too early: ${nameOf(message)} is removed after ${Math.round(now - message.storedAt)} ms`);
   }

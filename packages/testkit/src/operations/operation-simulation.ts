@@ -1,4 +1,5 @@
 import type { OpenPartition } from '@seriatim/broker/internal';
+import type { SeriatimError } from '@seriatim/client';
 import { CALL_ACTIONS } from '../calls/call-actions.ts';
 import { CallScene } from '../calls/call-scene.ts';
 import { UPGRADE, upgrade } from '../calls/upgrade.ts';
@@ -10,6 +11,7 @@ import {
   ACTIONS,
   type Action,
   checkActionList,
+  expireAfter,
   QUICK_EXPIRY,
   resolve,
   resume,
@@ -54,7 +56,7 @@ export interface OperationResult {
  * Runs one seed: a cluster of one or three nodes, and random actions from a random subset of the
  * actions and faults. `actions` replaces that subset. Then everything is settled and expires.
  *
- * Only some runs have steps, because these keep retention from removing unsettled messages.
+ * Only some runs have steps, because a subscription with steps never gives up a message.
  */
 export async function simulateOperations(
   seed: number,
@@ -70,7 +72,7 @@ export async function simulateOperations(
   const callNames = actions?.filter((name) => name in CALL_ACTIONS || name === UPGRADE) ?? drawCalls(seed);
   const run = async (): Promise<void> => {
     if (callNames.includes(UPGRADE)) scene.world.olderLevel = PREVIOUS_LEVEL;
-    await form(scene, bank);
+    await form(scene, bank, actions === undefined);
     const calls = callNames.length > 0 ? await openCalls(scene, callNames) : undefined;
     const drawn = actions ?? [...drawActions(random, hasSteps), ...callNames];
     const names = drawn.filter((name) => name !== UPGRADE);
@@ -189,17 +191,24 @@ export async function formCluster(scene: Scene): Promise<void> {
   for (const topic of [ORDERS, DEAD_LETTERS]) await retain(scene, topic, 3_600_000);
 }
 
-/** Also creates the subscriptions, and starts their consumers. */
-export async function form(scene: Scene, bank: Bank | undefined): Promise<void> {
+/**
+ * Also creates the subscriptions, and starts their consumers. Unless it `varies`, the subscription
+ * without steps keeps its defaults for retries and retention.
+ */
+export async function form(scene: Scene, bank: Bank | undefined, varies: boolean): Promise<void> {
   const { random, clients } = scene;
   await formCluster(scene);
   const policy = random.chance(0.3) ? SKIP_POLICY : {};
+  const settings = random.fork('settings');
   await clients.admin.subscriptions.create({
     topic: ORDERS,
     name: SUBSCRIPTION,
     backoff: 50,
     ...policy,
+    ...(varies && settings.chance(0.5) && { maxDeliveries: 5 }),
   });
+  if (varies && settings.chance(0.4))
+    await expireAfter(scene, settings.pick(['retention', 1_000] as const)).catch(unlessRefused);
   scene.programs.push((worker) => worker.consume((message) => scene.handle(message)));
   await bank?.open();
   for (let left = 1 + random.below(2); left > 0; left--) scene.addConsumer();
@@ -248,18 +257,35 @@ async function settle(scene: Scene, bank: Bank | undefined, rests: boolean): Pro
   if (timers.calls.length > 0) await scene.until('timer lost', () => timers.owed()[0]);
   for (const group of groups) await checkActionList(scene, group).catch(unlessRefused);
   scene.handlersFail = false;
-  if (bank !== undefined && rests) {
-    await handleAll(scene, groups);
-    await restBank(bank);
-  }
-  if (bank !== undefined) await closeBank(bank);
+  // At a size limit, a parked group would stop the sends that follow.
   await handleAll(scene, groups);
+  if (bank !== undefined && rests) await restBank(bank);
+  if (bank !== undefined) await closeBank(bank);
+  await checkSendsWork(scene);
+  scene.count('lost', await handleAll(scene, groups));
 }
 
-/** Lets these groups go on, until the subscription without steps is done with each message. */
-export async function handleAll(scene: Scene, groups: ReadonlySet<string>): Promise<void> {
-  const { ledger, checker, clients } = scene;
+/** When all is settled, no size limit refuses a send. */
+async function checkSendsWork(scene: Scene): Promise<void> {
+  if (scene.ledger.retentions.every(({ retentionBytes }) => retentionBytes === 0)) return;
+  for (const group of scene.groups)
+    await scene.until('refused', () =>
+      scene.send(group, ['sound']).then(
+        () => undefined,
+        (error: SeriatimError) => (error.code === 'BACKLOG_FULL' ? error.message : unlessRefused(error)),
+      ),
+    );
+}
+
+/**
+ * Lets these groups go on, until the subscription without steps is done with each message. Then it
+ * checks the count of lost messages, and returns it.
+ */
+export async function handleAll(scene: Scene, groups: ReadonlySet<string>): Promise<number> {
+  const { ledger, checker, clients, retention, world } = scene;
+  let lost = 0;
   await scene.until('no loss', async () => {
+    const [least] = retention.lostRange();
     const { subscription, partitions } = await clients.admin.subscriptions.get(ORDERS, SUBSCRIPTION);
     if (subscription.paused) await resume(scene, null);
     for (const group of groups) {
@@ -269,8 +295,14 @@ export async function handleAll(scene: Scene, groups: ReadonlySet<string>): Prom
     const open = ledger.all(ORDERS).find((message) => !checker.isDone(message, subscription.generation));
     if (open !== undefined) return `${nameOf(open)} is not handled`;
     const busy = partitions.find(({ code, unsettled }) => code !== '' || unsettled > 0);
-    return busy && `the subscription is not done: ${JSON.stringify(busy)}`;
+    if (busy !== undefined) return `the subscription is not done: ${JSON.stringify(busy)}`;
+    lost = partitions.reduce((sum, partition) => sum + partition.lost, 0);
+    const [, most] = retention.lostRange();
+    if (lost < least || lost > most)
+      world.faults.push(`lost: it is ${lost}, and not from ${least} to ${most}`);
+    return undefined;
   });
+  return lost;
 }
 
 /** Lets everything expire. No node may keep anything of a group. */

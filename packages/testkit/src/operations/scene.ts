@@ -3,10 +3,11 @@ import { type ConsumedMessage, SeriatimError } from '@seriatim/client';
 import type { NodeId } from '@seriatim/multiraft';
 import { SimulatedCluster } from '../nodes/simulated-cluster.ts';
 import type { Random } from '../simulation/random.ts';
-import { Clients, unlessRefused } from './clients.ts';
+import { Clients, SUBSCRIPTION, unlessRefused } from './clients.ts';
 import { type Command, DeliveryChecker } from './delivery-checker.ts';
 import { Knowledge, type Period } from './knowledge.ts';
 import { Ledger, ORDERS, type Stored } from './ledger.ts';
+import { RetentionChecker } from './retention-checker.ts';
 import { TimerChecker } from './timer-checker.ts';
 
 /** Idle nodes cost most of a run, so they tick and beat less often than by default. */
@@ -14,7 +15,11 @@ const TUNING = {
   raft: { tickMilliseconds: 100 },
   storage: { scrubIntervalMilliseconds: 600_000 },
 };
-const FLAGS = ['--raft-heartbeat-milliseconds=300', '--retention-check-milliseconds=500'];
+export const RETENTION_CHECK_MILLISECONDS = 500;
+const FLAGS = [
+  '--raft-heartbeat-milliseconds=300',
+  `--retention-check-milliseconds=${RETENTION_CHECK_MILLISECONDS}`,
+];
 /** A cluster without faults must reach a goal in this time. */
 const WAIT_MILLISECONDS = 120_000;
 /** A call that took longer may have been sent twice. */
@@ -30,6 +35,7 @@ export class Scene {
   readonly knowledge: Knowledge;
   readonly ledger: Ledger;
   readonly checker: DeliveryChecker;
+  readonly retention: RetentionChecker;
   readonly timers: TimerChecker;
   readonly counts: Record<string, number> = {};
   readonly founders: readonly NodeId[];
@@ -62,6 +68,7 @@ export class Scene {
     this.knowledge = new Knowledge(this.world.scheduler);
     this.ledger = new Ledger(this.world, this.knowledge);
     this.checker = new DeliveryChecker(this.ledger, this.knowledge, this.world.faults);
+    this.retention = new RetentionChecker(this.ledger, this.checker, this.knowledge, this.world.faults);
     this.timers = new TimerChecker(this.ledger, this.world.faults);
     this.founders = Array.from({ length: nodes }, (_, at) => (at + 1) as NodeId);
     this.badClock = random.pick(this.founders);
@@ -144,17 +151,24 @@ export class Scene {
     return this.within(command, call());
   }
 
-  send(group: string, kinds: readonly ('sound' | 'flaky' | 'poison')[]): Promise<void> {
+  send(group: string, kinds: readonly ('sound' | 'flaky' | 'poison')[], timeout?: number): Promise<void> {
     const values = kinds.map((kind) => this.nextValue(kind));
-    return this.sendValues(group, values);
+    return this.sendValues(group, values, timeout);
   }
 
   /** Sends messages to a group, and holds their receipts against the ledger. */
-  async sendValues(group: string, values: readonly string[]): Promise<void> {
+  async sendValues(group: string, values: readonly string[], timeout?: number): Promise<void> {
     const messages = values.map((value) => ({ group, value }));
     const { producer } = this.clients;
     producer.resumeGroup(ORDERS, group);
-    for (const [at, { partition, offset, sequence }] of (await producer.send(ORDERS, messages)).entries()) {
+    const { horizon } = this.knowledge;
+    const receipts = await producer.send(ORDERS, messages, { timeout }).catch((error: SeriatimError) => {
+      if (error.code !== 'BACKLOG_FULL') throw error;
+      this.count('refusals');
+      this.retention.refused(error.message, SUBSCRIPTION, horizon);
+      throw error;
+    });
+    for (const [at, { partition, offset, sequence }] of receipts.entries()) {
       const stored = this.ledger.at(ORDERS, partition, offset);
       if (stored?.value !== messages[at]?.value || stored?.sequence !== sequence)
         this.world.faults.push(`no loss: ${group} #${sequence} is not stored where its receipt says`);

@@ -45,6 +45,8 @@ export class Bank {
       name: this.subscription,
       steps: true,
       emitsTo: [ORDERS, RECEIPTS],
+      // The checker expects each timeout at its place in the log.
+      timersInOrder: false,
       backoff: 50,
       lease: 1_000,
     });
@@ -57,37 +59,40 @@ export class Bank {
     const { ledger, random, world } = scene;
     const consumer = clients.cluster.consumer({ topic: ORDERS, subscription, name: 'worker', steps: true });
     for (const event of REPORTED_EVENTS) consumer.events.on(event, () => {});
-    const running = consumer.run(async ({ group, sequence, partition, offset, value, token }, step) => {
-      const [entry, before, at] = [entryOf({ value: `${value}` }), accountOf(step.state), scene.now];
-      const id = createHash('sha1')
-        .update(`${before?.hash}${value}${random.next()}`)
-        .digest('hex')
-        .slice(0, 12);
-      world.note(
-        `run ${id} after ${before?.hash}: ${group} #${sequence}, token ${Object.values(token).join('/')}`,
-      );
-      const after = book(before, entry, id, sequence);
-      if (entry.type === 'transfer') {
-        step.emit(ORDERS, { group: entry.to, value: encode({ type: 'credit', id, cents: -entry.cents }) });
-        if (entry.timer === 'cancel') step.cancelTimer(TIMER);
-        if (typeof entry.timer === 'number') {
-          const due = Math.floor(at) + entry.timer;
-          const timeout = encode({ type: 'timeout', id, cents: 0, timer: sequence, due });
-          step.setTimer(TIMER, { after: entry.timer, value: timeout });
+    const running = consumer.run(
+      async ({ group, sequence, partition, offset, timestamp, value, token }, step) => {
+        const [entry, before, at] = [entryOf({ value: `${value}` }), accountOf(step.state), scene.now];
+        const id = createHash('sha1')
+          .update(`${before?.hash}${value}${random.next()}`)
+          .digest('hex')
+          .slice(0, 12);
+        world.note(
+          `run ${id} after ${before?.hash}: ${group} #${sequence}, token ${Object.values(token).join('/')}`,
+        );
+        const after = book(before, entry, id, sequence);
+        if (entry.type === 'transfer') {
+          step.emit(ORDERS, { group: entry.to, value: encode({ type: 'credit', id, cents: -entry.cents }) });
+          if (entry.timer === 'cancel') step.cancelTimer(TIMER);
+          if (typeof entry.timer === 'number') {
+            const age = Math.max(0, clients.process.clock.wallTime() - timestamp);
+            const due = Math.floor(at - age) + entry.timer;
+            const timeout = encode({ type: 'timeout', id, cents: 0, timer: sequence, due });
+            step.setTimer(TIMER, { after: entry.timer, value: timeout });
+          }
         }
-      }
-      if (entry.type === 'close') {
-        step.cancelTimer(TIMER);
-        step.clear();
-      }
-      if (after !== undefined) step.set(encode(after));
-      step.emit(RECEIPTS, { group, value: id });
-      if (random.chance(0.3)) await clients.process.sleep(random.exponential(20));
-      if (scene.handlersFail && this.#poison.delete(entry.id)) throw new RejectMessage('poison');
-      if (scene.handlersFail && random.chance(0.03)) throw new Error('flaky');
-      const message = ledger.at(ORDERS, partition, offset);
-      this.runs.set(id, { id, at, generation: token.generation, message, before, after });
-    });
+        if (entry.type === 'close') {
+          step.cancelTimer(TIMER);
+          step.clear();
+        }
+        if (after !== undefined) step.set(encode(after));
+        step.emit(RECEIPTS, { group, value: id });
+        if (random.chance(0.3)) await clients.process.sleep(random.exponential(20));
+        if (scene.handlersFail && this.#poison.delete(entry.id)) throw new RejectMessage('poison');
+        if (scene.handlersFail && random.chance(0.03)) throw new Error('flaky');
+        const message = ledger.at(ORDERS, partition, offset);
+        this.runs.set(id, { id, at, generation: token.generation, message, before, after });
+      },
+    );
     running.catch((error: Error) => world.faults.push(`consumer: ${error.stack}`));
   }
 

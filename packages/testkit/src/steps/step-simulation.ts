@@ -20,7 +20,7 @@ export async function simulateSteps(seed: number, actions?: readonly string[]): 
   const scene = new Scene(random, random.pick([1, 3]));
   const bank = new Bank(scene, SUBSCRIPTION, ACCOUNTS);
   const { scheduler, faults, events } = scene.world;
-  scene.ledger.onExpired = () => {};
+  scene.ledger.onRemoved = () => {};
   scene.ledger.onStored = (message) => {
     const earlier = scene.ledger.of(message.group, message.topic);
     const stay = earlier.findLastIndex(({ partition }) => partition === message.partition);

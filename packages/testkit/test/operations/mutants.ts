@@ -94,50 +94,21 @@ export const mutants: readonly OperationMutant[] = [
     edits: edit('broker/src/node/clock/time-gaps.ts', 'if (to > from) gaps.push([from, to]);', ''),
   },
   {
-    name: 'age removes the messages of a parked group',
-    rule: 'retention',
-    actions: 'poison,explain,retentionByAge,wait',
-    seed: 1,
-    edits: edit(
-      'broker/src/partition/leader/retention/retention-check.ts',
-      'let waiting = Math.min(...waitingFrom);',
-      'let waiting = Infinity;',
-    ),
-  },
-  {
-    name: 'age removes the later messages of a parked group that has moved',
-    rule: 'retention',
-    actions: 'poison,explain,move,retentionByAge,wait',
-    seed: 2,
-    edits: edit(
-      'broker/src/partition/leader/retention/waiting-groups.ts',
-      'if (!isFree) yield*',
-      'if (false) yield*',
-    ),
-  },
-  {
-    name: 'age removes the messages of a paused subscription',
+    name: 'retention does not wait for a paused subscription',
     rule: 'retention',
     actions: 'send,pauseAll,retentionByAge,wait',
     seed: 1,
-    edits: edit('broker/src/partition/leader/retention/waiting-groups.ts', 'settings().paused || ', ''),
-  },
-  {
-    name: 'age removes waiting messages as soon as their group may go on',
-    rule: 'retention',
-    actions: 'poison,explain,retry,retentionByAge,wait,killConsumer',
-    seed: 1,
     edits: edit(
-      'broker/src/partition/leader/moves/remainders.ts',
-      'return noted.continuedAt >= since;',
-      'return false;',
+      'broker/src/partition/leader/retention/holds.ts',
+      '!definitions.wasDeleted(id))',
+      '!definitions.wasDeleted(id) && !definitions.subscriptionById(id)?.paused)',
     ),
   },
   {
     name: 'a removed message is delivered again after a skip',
     // The message is both removed and settled, and either rule can see it first.
     rule: '(?:removed|settled)',
-    actions: 'poison,send,retentionBySize,skip,wait',
+    actions: 'poison,send,expiry,retentionByAge,skip,wait',
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/dispatch/group-intake.ts',
@@ -148,7 +119,7 @@ export const mutants: readonly OperationMutant[] = [
   {
     name: 'removed messages are delivered from the read-ahead',
     rule: 'removed',
-    actions: 'send,retentionByAge,consumersAway',
+    actions: 'send,expiry,retentionByAge,consumersAway',
     seed: 1,
     edits: edit(
       'broker/src/partition/leader/dispatch/record-scan.ts',
@@ -159,7 +130,7 @@ export const mutants: readonly OperationMutant[] = [
   {
     name: 'an explanation shows a later message as the failed one',
     rule: 'explain',
-    actions: 'poison,retentionBySize,explain',
+    actions: 'poison,expiry,retentionByAge,explain,wait',
     seed: 2,
     edits: edit(
       'broker/src/partition/leader/operator/group-explanation.ts',

@@ -3,6 +3,7 @@ export { simulateConsumers } from '../../src/consumers/consumer-simulation.ts';
 export { NodeSimulation } from '../../src/nodes/node-simulation.ts';
 export { simulateOperations } from '../../src/operations/operation-simulation.ts';
 export { simulateProducers } from '../../src/producers/producer-simulation.ts';
+export { simulateRetention } from '../../src/retention/retention-simulation.ts';
 export { simulate } from '../../src/simulation/simulation.ts';
 export { simulateOutbox } from '../../src/steps/outbox-simulation.ts';
 export { simulateSteps } from '../../src/steps/step-simulation.ts';
