@@ -26,7 +26,9 @@ const switched = (contents: Contents): Contents =>
   Object.fromEntries(
     Object.entries(contents).map(([key, value]) => [
       key,
-      key.endsWith('/sqs') ? value : value.replace('retainUnread=false', 'retainUnread=true'),
+      key.endsWith('/sqs') || typeof value !== 'string'
+        ? value
+        : value.replace('retainUnread=false', 'retainUnread=true'),
     ]),
   );
 

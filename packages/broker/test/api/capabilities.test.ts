@@ -26,7 +26,7 @@ it('gives the level that it knows, and all request types, without the meta shard
 
 it('lets the other nodes catch up before it reports that the upgrade is finished', async () => {
   const { cluster, context, call } = lagging();
-  Object.assign(context.nodes, { finishUpgrade: async () => 11 });
+  Object.assign(context.nodes, { hasUpgradeToFinish: async () => false, finishUpgrade: async () => 11 });
   const other = vi.fn(async () => []);
   cluster.handlers.get(2)?.set(CATCH_UP.kind, other);
   expect(await call('FinishUpgrade', {})).toEqual({ featureLevel: 11 });
