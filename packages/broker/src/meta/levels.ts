@@ -14,8 +14,8 @@ export const REFUSALS_LEVEL = 11;
 export const DECLARATIONS_LEVEL = 11;
 /** Rows say by how long their failing head was postponed. That does not count for the retries. */
 export const POSTPONED_TIME_LEVEL = 11;
-/** A partition remembers how many messages retention had removed before a subscription's start. */
-export const REMOVED_COUNT_LEVEL = 11;
+/** A partition notes the history that a subscription starts with, and how much of it was removed. */
+export const HISTORY_LEVEL = 11;
 /** The deletion of a group leaves its ids until their window ends. */
 export const DELETED_IDS_LEVEL = 11;
 /** Subscriptions can give up messages, and a partition at its size limit refuses producers. */

@@ -12,12 +12,7 @@ import type { EmitWriter, ForwardedPosition, PartitionSteps } from '../contracts
 import type { ControlContext } from '../control/context.ts';
 import type { LocalReplica } from '../control/member/placement-watcher.ts';
 import type { MetaService } from '../control/service.ts';
-import {
-  DELETED_IDS_LEVEL,
-  EXPIRY_LEVEL,
-  POSTPONED_TIME_LEVEL,
-  REMOVED_COUNT_LEVEL,
-} from '../meta/levels.ts';
+import { DELETED_IDS_LEVEL, EXPIRY_LEVEL, HISTORY_LEVEL, POSTPONED_TIME_LEVEL } from '../meta/levels.ts';
 import {
   awaitedRoute,
   type CompressionConfig,
@@ -204,7 +199,7 @@ export class NodePartitions implements LocalPartitions {
       isAlwaysFenced: (producerId) => state.isAlwaysFenced(producerId),
       keepsDeletedIds: () => state.featureLevel >= DELETED_IDS_LEVEL,
       keepsPostponedTime: () => state.featureLevel >= POSTPONED_TIME_LEVEL,
-      keepsRemovedCount: () => state.featureLevel >= REMOVED_COUNT_LEVEL,
+      notesHistory: () => state.featureLevel >= HISTORY_LEVEL,
       hasExpiryLevel: () => state.featureLevel >= EXPIRY_LEVEL,
       askHandlerTimers: services.askHandlerTimers,
       readAllowance: this.readAllowance,

@@ -78,7 +78,7 @@ export const ALONE = {
   hasExpiryLevel: (): boolean => true,
   keepsDeletedIds: (): boolean => true,
   keepsPostponedTime: (): boolean => true,
-  keepsRemovedCount: (): boolean => true,
+  notesHistory: (): boolean => true,
   quietTopics: { note: () => {}, recentLoad: () => 0, hasOther: () => false, isBusy: () => false },
   timerPace: { sliceTimers: 128, fired: () => 0 },
   diskTakesBacklog: () => true,

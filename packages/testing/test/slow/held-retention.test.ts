@@ -1,5 +1,6 @@
 /** What the overview says of subscriptions that hold back retention, or keep failing. */
 import { randomBytes } from 'node:crypto';
+import { RejectMessage } from '@seriatim/client';
 import { expect, it } from 'vitest';
 import * as library from '../deletion/library.ts';
 import { setUp } from '../deletion/scene.ts';
@@ -33,7 +34,7 @@ it('names an abandoned subscription, until its worker has caught up', async () =
 it('names a parked group, and not the healthy one before it', async () => {
   const { broker, consumer, findings, send } = await withBriefRetention();
   void consumer().run(({ group }) => {
-    if (group === 'b') throw new library.RejectMessage('no such customer');
+    if (group === 'b') throw new RejectMessage('no such customer');
   });
   await send('a1 b1 a2');
   await broker.advance('5m');
@@ -47,7 +48,7 @@ it('does not blame a parked group whose message has expired', async () => {
   await admin.subscriptions.alter('t', 's', { expireAfter: '10m' });
   await admin.subscriptions.create({ topic: 't', name: 'keeps' });
   const worker = consumer();
-  void worker.run(() => Promise.reject(new library.RejectMessage('no such customer')));
+  void worker.run(() => Promise.reject(new RejectMessage('no such customer')));
   await send('a1');
   await broker.advance('20m');
   await worker.close();

@@ -80,8 +80,8 @@ export interface NodeServices {
   readonly keepsDeletedIds: () => boolean;
   /** True when all nodes know the postponed time of a streak. */
   readonly keepsPostponedTime: () => boolean;
-  /** True when all nodes know the count of messages that were removed before a start. */
-  readonly keepsRemovedCount: () => boolean;
+  /** True when all nodes know `removedBeforeStart` and `historyEnd` of a subscription. */
+  readonly notesHistory: () => boolean;
   /** True when subscriptions can give up messages, and a size limit refuses producers. */
   readonly hasExpiryLevel: () => boolean;
   /** True if this node knows a name for the producer. */

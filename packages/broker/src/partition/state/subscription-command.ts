@@ -2,7 +2,8 @@
  * Commands 7 to 10 of a partition's log: the progress of subscriptions. `v` is a varint. `text` and
  * `bytes` are a length v and that many bytes. The layout after version and kind:
  * - 7 position: v time, u8 pin (0) or drop (1), v subscription, v generation, v operation, v floor,
- *   v done; optionally u8 1 if a reset clears the states, else 0; then optionally v removed
+ *   v done; optionally u8 1 if a reset clears the states, else 0; then optionally v removed, v end
+ *   of the history
  * - 8 progress: v time, v subscription, v generation, *standing*
  * - 9 group action: v time, v subscription, v generation, u8 action, v head before, text who, text
  *   why, bytes replacement, *standing* of one row
@@ -68,6 +69,8 @@ export interface Position {
   readonly clearsState?: boolean | undefined;
   /** See SubscriptionProgress.removedBeforeStart. Above 0, it needs feature level 11. */
   readonly removed?: number | undefined;
+  /** See SubscriptionProgress.historyEnd. Above 0, it needs feature level 11. */
+  readonly historyEnd?: number | undefined;
 }
 
 /** Totals of a whole subscription. */
@@ -112,8 +115,10 @@ export function encodePosition(position: Position): Uint8Array {
   writer.varint(position.operation);
   writer.varint(position.floor);
   writer.varint(position.done);
-  if (position.clearsState || position.removed) writer.u8(position.clearsState ? 1 : 0);
-  if (position.removed) writer.varint(position.removed);
+  const { clearsState, removed = 0, historyEnd = 0 } = position;
+  const hasHistory = removed > 0 || historyEnd > 0;
+  if (clearsState || hasHistory) writer.u8(clearsState ? 1 : 0);
+  if (hasHistory) writer.varint(removed).varint(historyEnd);
   return writer.copy();
 }
 
@@ -131,7 +136,7 @@ export function decodePosition(data: Uint8Array): Position {
     floor: reader.varint(),
     done: reader.varint(),
     clearsState: !reader.done && reader.u8() === 1,
-    ...(!reader.done && { removed: reader.varint() }),
+    ...(!reader.done && { removed: reader.varint(), historyEnd: reader.varint() }),
   };
 }
 

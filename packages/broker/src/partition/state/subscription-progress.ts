@@ -17,8 +17,8 @@ export const ENDED_NAMES_SINCE = 6;
 export const STREAKS_SINCE = 16;
 /** The first image version that has the postponed time of streaks. */
 export const POSTPONED_TIME_SINCE = 17;
-/** The first image version that has `removedBeforeStart`. */
-export const REMOVED_COUNT_SINCE = 18;
+/** The first image version that has `removedBeforeStart` and `historyEnd`. */
+export const HISTORY_SINCE = 18;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
 export interface KeptAction extends Omit<ActionRecord, 'group'> {
@@ -39,6 +39,8 @@ export class SubscriptionProgress {
   start = 0;
   /** Messages that its start asked for, but that retention had removed. They don't count as lost. */
   removedBeforeStart = 0;
+  /** The end of the messages that were stored when this generation began; 0: it began after them. */
+  historyEnd = 0;
   /** Everything below is settled, except in groups that are behind. */
   floor = 0;
   /** Number of records that are settled, were lost, or were stored before the start. */
@@ -67,6 +69,7 @@ export class SubscriptionProgress {
     copy.tokenEpochMin = this.tokenEpochMin;
     copy.start = this.start;
     copy.removedBeforeStart = this.removedBeforeStart;
+    copy.historyEnd = this.historyEnd;
     copy.floor = this.floor;
     copy.done = this.done;
     copy.lost = this.lost;
@@ -95,7 +98,8 @@ export function* writeSubscription(
   writer.varint(subscription.generation);
   writer.varint(subscription.tokenEpochMin);
   writer.varint(subscription.start);
-  if (version >= REMOVED_COUNT_SINCE) writer.varint(subscription.removedBeforeStart);
+  if (version >= HISTORY_SINCE)
+    writer.varint(subscription.removedBeforeStart).varint(subscription.historyEnd);
   writer.varint(subscription.floor);
   writer.varint(subscription.done);
   writer.varint(subscription.lost);
@@ -134,7 +138,10 @@ export function* readSubscription(
     subscription.tokenEpochMin = reader.varint();
     subscription.start = reader.varint();
   }
-  if (version >= REMOVED_COUNT_SINCE) subscription.removedBeforeStart = reader.varint();
+  if (version >= HISTORY_SINCE) {
+    subscription.removedBeforeStart = reader.varint();
+    subscription.historyEnd = reader.varint();
+  }
   subscription.floor = reader.varint();
   subscription.done = reader.varint();
   subscription.lost = reader.varint();

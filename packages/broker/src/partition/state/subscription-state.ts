@@ -23,9 +23,9 @@ import {
 import {
   ENDED_NAMES_SINCE,
   GENERATION_START_SINCE,
+  HISTORY_SINCE,
   type KeptAction,
   POSTPONED_TIME_SINCE,
-  REMOVED_COUNT_SINCE,
   readSubscription,
   STREAKS_SINCE,
   SubscriptionProgress,
@@ -152,7 +152,8 @@ export class SubscriptionsState {
   /** The lowest image version that can hold the subscriptions; 0: any. */
   get versionMin(): number {
     const all = [...this.all()];
-    if (all.some(({ removedBeforeStart }) => removedBeforeStart > 0)) return REMOVED_COUNT_SINCE;
+    if (all.some(({ historyEnd, removedBeforeStart }) => historyEnd > 0 || removedBeforeStart > 0))
+      return HISTORY_SINCE;
     for (const { rows } of all)
       for (const [, { postponed }] of rows.streaks.entries()) if (postponed > 0) return POSTPONED_TIME_SINCE;
     if (all.some(({ rows }) => rows.streaks.size > 0)) return STREAKS_SINCE;
@@ -204,6 +205,7 @@ export class SubscriptionsState {
     subscription.generation = generation;
     subscription.start = position.floor;
     subscription.removedBeforeStart = position.removed ?? 0;
+    subscription.historyEnd = position.historyEnd ?? 0;
     subscription.floor = position.floor;
     subscription.done = position.done;
     if (before !== undefined) {

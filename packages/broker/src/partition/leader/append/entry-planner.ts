@@ -277,7 +277,8 @@ export class EntryPlanner {
 
   /**
    * Adds a batch to the entry; what becomes of each run is noted in `pending`. With
-   * `backlogFull`, it refuses each new run. A run that is stored already still gets its receipt.
+   * `backlogFull`, it refuses each new run but cancels of timers, which would otherwise fire. A run
+   * that is stored already still gets its receipt.
    */
   plan(pending: PendingBatch, backlogFull: BacklogRefusal | null = null): void {
     const batch = pending.batch;
@@ -297,7 +298,7 @@ export class EntryPlanner {
       let verdict = checker.check(batch, run, this.#nextGroup);
       if (verdict === VERDICT_TAKE && batch.forwarded !== undefined)
         verdict = checker.checkMark(batch, batch.forwarded, run);
-      if (verdict === VERDICT_TAKE && backlogFull !== null)
+      if (verdict === VERDICT_TAKE && backlogFull !== null && !onlyCancels(timers))
         verdict = checker.refuse(backlogFull.code, backlogFull.message);
       if (verdict === VERDICT_TAKE && idComplaint !== null && bringsIds(batch, run))
         verdict = checker.refuse('OVERLOADED', idComplaint);
@@ -447,3 +448,6 @@ function count<Key>(counts: Map<Key, number>, keys: readonly Key[], change: 1 | 
     else counts.delete(key);
   }
 }
+
+const onlyCancels = (timers: RunTimers | null): boolean =>
+  timers?.timersOnly === true && timers.changes.every(({ cancel }) => cancel);

@@ -115,7 +115,7 @@ export interface GroupAdministrationOptions
   extends Pick<SubscriptionsContext, 'limits' | 'log' | 'partition' | 'term' | 'sleep'>,
     Pick<
       LeaderContext,
-      'acrossTerms' | 'catchUp' | 'config' | 'keepsDeletedIds' | 'keepsRemovedCount' | 'memory' | 'settings'
+      'acrossTerms' | 'catchUp' | 'config' | 'keepsDeletedIds' | 'notesHistory' | 'memory' | 'settings'
     >,
     AwakeCountOptions,
     DamageDiscardOptions,
@@ -139,6 +139,8 @@ export class GroupAdministration implements PartitionAdministration {
   readonly #deletion: GroupDeletion;
   readonly #later: LaterStays;
   #goingBack = 0;
+  /** Resolves when the last removal is applied, or has failed. */
+  #removal: Promise<unknown> | null = null;
 
   constructor(options: GroupAdministrationOptions) {
     this.#options = options;
@@ -147,13 +149,19 @@ export class GroupAdministration implements PartitionAdministration {
     this.#deletion = new GroupDeletion({
       ...options,
       // A new generation would deliver the group until the deletion is applied.
-      isActedOn: (all, key) => this.goesBack || all.some((one) => this.#operator.isActing(one, key)),
+      isActedOn: (all, key) => this.#goingBack > 0 || all.some((one) => this.#operator.isActing(one, key)),
     });
   }
 
-  /** True while a rewind or a new start is pending. Retention must then keep older records. */
-  get goesBack(): boolean {
-    return this.#goingBack > 0;
+  /**
+   * Runs a removal of records, unless a rewind or a new start is pending, which needs them. One
+   * that comes meanwhile waits, so that it sees what is left.
+   */
+  async unlessGoingBack(remove: () => Promise<unknown>): Promise<void> {
+    if (this.#goingBack > 0) return;
+    this.#removal = remove();
+    await this.#removal;
+    this.#removal = null;
   }
 
   changePosition(change: PositionChange, deadline: number): Promise<PinnedStart> {
@@ -161,7 +169,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   async #changePosition(change: PositionChange): Promise<PinnedStart> {
-    const { state, log, clock, keepsRemovedCount, subscriptions } = this.#options;
+    const { state, log, clock, notesHistory, subscriptions } = this.#options;
     const { subscription, generation, operation, type } = change;
     const before = state.subscriptions.get(subscription);
     const isThere = before !== undefined && before.generation >= generation;
@@ -181,7 +189,8 @@ export class GroupAdministration implements PartitionAdministration {
     const command = encodePosition({
       ...position,
       clearsState: change.start.clearsState,
-      removed: keepsRemovedCount() ? removed : 0,
+      ...(type === 'pin' &&
+        notesHistory() && { removed, historyEnd: floor < state.nextOffset ? state.nextOffset : 0 }),
     });
     await this.#options.term.commitForCaller(command);
     const after = state.subscriptions.get(subscription);
@@ -688,6 +697,7 @@ export class GroupAdministration implements PartitionAdministration {
     return this.#by(deadline, async () => {
       this.#goingBack++;
       try {
+        if (this.#removal !== null) await this.#removal;
         return await run();
       } finally {
         this.#goingBack--;

@@ -43,20 +43,22 @@ export class BacklogGate {
     const { acrossTerms, clock, holds, settings, state } = this.#options;
     const { retentionBytes } = settings();
     const now = clock.now();
-    const [oldest] = holds.list(pendingBytes);
-    const refuses = oldest !== undefined && oldest.refusesFor !== null;
+    const all = holds.list(pendingBytes);
+    const worst = all.find(({ refusesFor }) => refusesFor !== null) ?? all[0];
+    const refuses = worst !== undefined && worst.refusesFor !== null;
     const hasChanged = refuses !== (this.#refusal !== null);
-    this.#refusal = refuses ? backlogText(this.#options, oldest) : null;
+    this.#refusal = refuses ? backlogText(this.#options, worst) : null;
     let rows = 0;
     for (const progress of state.subscriptions.all())
       if (progress.rows.behind > 0) rows += progress.rows.count;
     const pause = Math.max(refuses ? CLOSED_MILLISECONDS : OPEN_MILLISECONDS, rows / ROWS_PER_MILLISECOND);
-    const ratio = oldest?.sizeRatio ?? 0;
+    const ratio = worst?.sizeRatio ?? 0;
     const part = ratio < 1 ? Math.min(OPEN_PART, 1 - ratio) : OPEN_PART;
+    // At least one appended byte pays for each row that the next decision visits.
     const room = Math.max(retentionBytes * part, rows);
     const untilBytes = retentionBytes === 0 ? Number.POSITIVE_INFINITY : acrossTerms.appendedBytes + room;
     this.#valid = { until: now + pause, untilBytes, retentionBytes };
-    const isUnclear = (refuses || ratio >= SEARCH_RATIO) && oldest?.group === undefined;
+    const isUnclear = (refuses || ratio >= SEARCH_RATIO) && worst?.group === undefined;
     if (!(hasChanged || isUnclear) || now < this.#searchedAt + SEARCH_MILLISECONDS) return;
     this.#searchedAt = now;
     holds.searchIfIdle();

@@ -1,4 +1,5 @@
 /** Words the refusal BACKLOG_FULL. */
+import { commandText } from '@seriatim/protocol/command-text';
 import { size, span } from '@seriatim/protocol/words';
 import { groupOfKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
@@ -9,9 +10,6 @@ import {
 } from '../../state/subscription-rows.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import type { Hold } from './holds.ts';
-
-/** A name that a shell and the command line both take as it is. */
-const PLAIN_NAME = /^\w[\w.:@/+-]*$/;
 
 export type BacklogTextOptions = Pick<
   LeaderContext,
@@ -47,20 +45,20 @@ export function backlogText(options: BacklogTextOptions, hold: Hold): string {
 
 function remedyOf({ definitions, state, topicName }: BacklogTextOptions, hold: Hold, name: string): string {
   const { group, progress } = hold;
-  const subscription = `${topicName} ${name}`;
+  const names = [topicName, name];
   const flags = group === undefined ? 0 : progress.rows.flagsOf(group.key);
-  const word = group === undefined || PLAIN_NAME.test(group.name) ? group?.name : group.name ? 'GROUP' : "''";
-  const explain = `npx seriatim group explain ${subscription} ${word}`;
+  const groupName = group?.name ?? '';
+  const explain = commandText('group explain', [...names, groupName]);
   if ((flags & FLAG_PARKED) !== 0)
-    return `The group is parked. Fix the cause, and run: npx seriatim group resolve ${subscription} ${word} --retry`;
+    return `The group is parked. Fix the cause, and run: ${commandText('group resolve', [...names, groupName], { retry: true })}`;
   if (definitions.subscriptionById(progress.id)?.paused)
-    return `The subscription is paused. Run: npx seriatim subscription resume ${subscription}`;
+    return `The subscription is paused. Run: ${commandText('subscription resume', names)}`;
   if ((flags & FLAG_PAUSED) !== 0)
-    return `The group is paused. Run: npx seriatim subscription resume ${subscription} --group ${word}`;
+    return `The group is paused. Run: ${commandText('subscription resume', names, { group: groupName })}`;
   if ((flags & FLAG_DEAD_LETTERING) !== 0) return `Its dead letter is not stored yet. To see why: ${explain}`;
   if (progress.sessions.size === 0)
-    return `Start a worker. If nobody needs the subscription: npx seriatim subscription delete ${subscription}`;
-  const catchUp = `Let its workers catch up, or add some. To see the lag: npx seriatim subscription lag ${subscription}`;
+    return `Start a worker. If nobody needs the subscription: ${commandText('subscription delete', names)}`;
+  const catchUp = `Let its workers catch up, or add some. To see the lag: ${commandText('subscription lag', names)}`;
   if (group === undefined) return catchUp;
   if (progress.rows.isRetryingKey(group.key)) return `The group is retrying. To see why: ${explain}`;
   if ((flags & FLAG_POSTPONED) !== 0) return `The group is postponed. To see why: ${explain}`;

@@ -14,7 +14,7 @@ import {
 import type { LeaderContext } from '../term/leader-context.ts';
 import { FirstUnsettled, type Unsettled } from './first-unsettled.ts';
 import { RecordAges, type RecordAgesOptions } from './record-ages.ts';
-import { bytesFrom, sizeLimitOf } from './retention.ts';
+import { heldBytes, sizeLimitOf } from './retention.ts';
 
 type Shared = 'clockTrusted' | 'definitions' | 'hasExpiryLevel' | 'isSpaceLow' | 'state' | 'term';
 
@@ -63,7 +63,10 @@ export class Holds {
     return Math.min(...firsts.map((first) => first?.offset ?? Number.POSITIVE_INFINITY));
   }
 
-  /** The holds, the oldest first, unless no limit is near. It reads nothing. `addedBytes` are on their way into the log. */
+  /**
+   * The holds, the largest or else the oldest first; none while no limit is near. It reads nothing.
+   * `addedBytes` are on their way into the log.
+   */
   list(addedBytes = 0): Hold[] {
     const { clockTrusted, hasExpiryLevel, isSpaceLow, settings, source, state } = this.#options;
     const { retentionBytes, retentionMs } = settings();
@@ -76,12 +79,12 @@ export class Holds {
       const first = this.#firstOf(progress).from(this.#startOf(progress, byAge));
       if (first === null) return [];
       const overdue = Math.max(0, tooOld - first.offset);
-      const sizeRatio = limit && (bytesFrom(segments, first.offset) + addedBytes) / limit;
+      const sizeRatio = limit && (heldBytes(segments, progress, first.offset) + addedBytes) / limit;
       const hold = { ...first, progress, overdue, sizeRatio };
       if (sizeRatio >= 1 && hasExpiryLevel()) return { ...hold, refusesFor: 'size' };
       return { ...hold, refusesFor: (sizeRatio >= 1 || overdue > 0) && isSpaceLow() ? 'space' : null };
     });
-    return holds.sort((a, b) => a.offset - b.offset);
+    return holds.sort((a, b) => b.sizeRatio - a.sizeRatio || a.offset - b.offset);
   }
 
   /** The topic's retention and the expiry of each subscription. */

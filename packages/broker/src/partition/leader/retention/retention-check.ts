@@ -23,8 +23,7 @@ export interface RetentionCheckOptions extends Pick<LeaderContext, Shared> {
   readonly subscriptions: PartitionSubscriptions;
   readonly carrier: StateCarrier;
   readonly holds: Holds;
-  /** `goesBack` is true while a rewind or a new start is pending. It needs older records. */
-  readonly administration: { readonly goesBack: boolean };
+  readonly administration: { unlessGoingBack(remove: () => Promise<unknown>): Promise<void> };
 }
 
 /** Applies the topic's retention, as far as no subscription holds it back. */
@@ -44,7 +43,7 @@ export class RetentionCheck {
 
   async #check(): Promise<void> {
     const { catchUp, clock, diskHasRoom, holds, state, subscriptions } = this.#options;
-    // A full disk needs whole segments, and can't wait for the searches.
+    // A full disk needs whole segments, and can't wait for exact ages or counts.
     const searches = diskHasRoom();
     if (searches) await holds.ages.search(holds.periods());
     subscriptions.dropDeleted();
@@ -78,13 +77,13 @@ export class RetentionCheck {
     const due = this.#cut(isCurrent && clockTrusted(), deleted?.end);
     const cut = { ...due, firstIndex: carrier.firstKept(source.segments(), due.firstIndex) };
     if (cut.firstIndex < due.firstIndex) carrier.carry(source.segments(), due.firstIndex);
-    if (administration.goesBack || !this.#removes(cut)) return;
+    if (!this.#removes(cut)) return;
     const deletedAtEnd = deleted?.countBefore(cut.lowWatermark) ?? 0;
     const command = encodeRemoveBefore({ timestamp, ...cut, deletedAtEnd });
     const removed = (): void => {
       if (deleted !== null) for (const dispatcher of this.#dispatchers()) deleted.settleIn(dispatcher);
     };
-    await succeeds(term.commit(command, removed));
+    await administration.unlessGoingBack(() => succeeds(term.commit(command, removed)));
   }
 
   /** The records from `end` on stay. Without `byAge`, no record is too old or has expired. */

@@ -6,7 +6,7 @@ import type { PartitionSubscriptions } from '../dispatch/partition-subscriptions
 import { positionPreview } from '../operator/position-preview.ts';
 import { FirstUnsettled } from './first-unsettled.ts';
 import { expiryIn, type Holds, type HoldsOptions, waitedFor } from './holds.ts';
-import { bytesFrom, decideRetention, sizeLimitOf } from './retention.ts';
+import { decideRetention, heldBytes, sizeLimitOf } from './retention.ts';
 
 export interface RetentionPreviewOptions extends HoldsOptions {
   readonly holds: Pick<Holds, 'ages'>;
@@ -58,8 +58,10 @@ async function effectOf(
   const limits = { retentionMs, retentionBytes: sizeLimitOf(retentionBytes, state) };
   const cutAt = (neededFrom: number): number =>
     decideRetention(ages.segments(retentionMs), limits, ages.time(retentionMs), neededFrom).lowWatermark;
-  const fillsLimit = (offset: number): boolean =>
-    retentionBytes > 0 && hasExpiryLevel() && bytesFrom(source.segments(), offset) >= limits.retentionBytes;
+  const fillsLimit = (progress: SubscriptionProgress, offset: number): boolean =>
+    retentionBytes > 0 &&
+    hasExpiryLevel() &&
+    heldBytes(source.segments(), progress, offset) >= limits.retentionBytes;
   const fullBacklogs: SubscriptionProgress['id'][] = [];
   let needed = Number.POSITIVE_INFINITY;
   let unsure = Number.POSITIVE_INFINITY;
@@ -67,10 +69,10 @@ async function effectOf(
     const first = new FirstUnsettled(log, progress);
     const start = ages.endOfOlder(expiryOf(progress));
     const offset = (): number => first.from(start)?.offset ?? Number.POSITIVE_INFINITY;
-    if (offset() >= cutAt(needed) && !fillsLimit(offset())) continue;
+    if (offset() >= cutAt(needed) && !fillsLimit(progress, offset())) continue;
     if (await first.search(start)) needed = Math.min(needed, offset());
     else unsure = Math.min(unsure, offset());
-    if (fillsLimit(offset())) fullBacklogs.push(progress.id);
+    if (fillsLimit(progress, offset())) fullBacklogs.push(progress.id);
   }
   if (unsure >= cutAt(needed)) return { end: cutAt(needed), fullBacklogs };
   throw new RefusalError('NOT_READY', "a partition can't find its first unsettled message now; try again");

@@ -6,6 +6,7 @@
 import type { TopicSettings } from '@seriatim/protocol';
 import { plainSize, type SegmentView } from '../../read/record-source.ts';
 import type { PartitionState } from '../../state/partition-state.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 
 /** A topic's retention limits. 0 means no limit. */
 export type RetentionLimits = Pick<TopicSettings, 'retentionMs' | 'retentionBytes'>;
@@ -57,6 +58,18 @@ export function decideRetention(
  */
 export function sizeLimitOf(retentionBytes: number, { replies, sleep, steps }: PartitionState): number {
   return retentionBytes && retentionBytes + steps.stateBytes + replies.bytes + sleep.lasting.sums.copyBytes;
+}
+
+/**
+ * The bytes that count for the size limit if a subscription needs the log from `offset` on. The
+ * history that it began with does not count, or it could stop the producers of a full topic at once.
+ */
+export function heldBytes(
+  segments: readonly SegmentView[],
+  { historyEnd }: Pick<SubscriptionProgress, 'historyEnd'>,
+  offset: number,
+): number {
+  return bytesFrom(segments, Math.max(offset, historyEnd));
 }
 
 /** About the bytes of the log from the record at `offset` on. */

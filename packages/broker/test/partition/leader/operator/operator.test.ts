@@ -323,7 +323,9 @@ describe("an operator's action", () => {
     const { administration } = setup.partition;
     const rewind = { type: 'rewind', sequence: 1, ...ACTOR } as const;
     await expect(act(setup, 'nobody', rewind)).rejects.toMatchObject({ code: 'UNKNOWN_GROUP' });
-    expect((administration as GroupAdministration).goesBack).toBe(false);
+    let hasRun = false;
+    await (administration as GroupAdministration).unlessGoingBack(async () => (hasRun = true));
+    expect(hasRun).toBe(true);
   });
 
   it('leaves progress going when it comes between a refusal and the next try', async () => {

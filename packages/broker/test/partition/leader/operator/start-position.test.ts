@@ -24,7 +24,7 @@ const GAP = { type: 'fell-behind', group: '', routeEpoch: 0, firstSequence: 1, l
 
 /** Five messages, one a second. Retention has removed three of them. */
 async function shortened(level = 11): Promise<Setup> {
-  const setup = await subscribed({}, {}, {}, { keepsRemovedCount: () => level >= 11 });
+  const setup = await subscribed({}, {}, {}, { notesHistory: () => level >= 11 });
   for (const words of ['a1', 'a2', 'b1', 'a3', 'b2']) {
     await produce(setup, words);
     await pass(setup, 1_000);
@@ -103,7 +103,7 @@ describe('a start that asks for removed messages', () => {
 
   it.each([true, false])('keeps clearsState %s in its command', (clearsState) => {
     const numbers = { time: 1, subscription: 2, generation: 3, operation: 4, floor: 9, done: 9, removed: 7 };
-    const position = { type: 'pin', ...numbers, clearsState } as const;
+    const position = { type: 'pin', ...numbers, historyEnd: 12, clearsState } as const;
     expect(decodePosition(encodePosition(position))).toEqual(position);
   });
 });

@@ -1,11 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import { type AppendBatch, RUN_DUPLICATE, RUN_REFUSED } from '../../../../src/contracts/cluster.ts';
 import { batch } from '../../batches.ts';
+import { definition } from '../../fake-definitions.ts';
 import type { Setup } from '../../setup.ts';
 import { deadline } from '../../sleep/sleeping.ts';
 import { P1 } from '../append/appending.ts';
-import { commit, set } from '../append/timing.ts';
-import { consumer, nextLeader, pass, produce, progress, turn } from '../dispatch/subscribed.ts';
+import { cancel, commit, enqueue, set } from '../append/timing.ts';
+import { consumer, nextLeader, pass, pin, produce, progress, restart, turn } from '../dispatch/subscribed.ts';
 import { withSteps } from '../steps/stepper.ts';
 import {
   act,
@@ -131,6 +132,39 @@ describe('a partition at its size limit', () => {
     expect(setup.partition.highWatermark).toBe(8);
   });
 
+  it('lets a producer cancel a timer, but not set one', async () => {
+    const setup = await parked();
+    await commit(setup, [{ changes: [set('t', 500)] }]);
+    limit(setup, { retentionBytes: 10 });
+    const [answer] = await Promise.all([enqueue(setup, [{ changes: [set('u', 500)] }]), turn(setup)]);
+    expect(answer).toMatchObject({ code: 'BACKLOG_FULL' });
+    expect(await commit(setup, [{ changes: [cancel('t')] }])).toMatchObject({ errors: [] });
+    await pass(setup, 500);
+    expect(setup.partition.highWatermark).toBe(5);
+  });
+
+  it.each([
+    ['a new subscription', 2, 1],
+    ['a reset', 1, 2],
+  ])('gives %s the whole limit beside the history that it starts with', async (_, id, generation) => {
+    const setup = await waiting();
+    limit(setup, { retentionBytes: 10 * KIB, compress: 0 });
+    const worker = await consumer(setup, 'one');
+    for (let sent = 0; sent < 20; sent++) {
+      await append(setup, one('a', KIB));
+      await drain(setup, worker);
+    }
+    await leave(setup, worker);
+    await checked(setup);
+    setup.definitions.set(definition(id, { generation, retainUnread: true }));
+    await pin(setup, id, generation);
+    await restart(setup);
+    withSegments(setup);
+    let stored = 0;
+    while (stored < 30 && (await refusal(setup, one('a', KIB))) === null) stored++;
+    expect(stored).toBe(10);
+  });
+
   it('takes sends before the upgrade is finished, and still reports the ratio', async () => {
     const setup = await full({}, { hasExpiryLevel: () => false });
     expect(await refusal(setup)).toBeNull();
@@ -247,8 +281,8 @@ describe('the remedy', () => {
     ['npx seriatim subscription resume orders s1 --group a', 'a', (setup) => act(setup, 'a', 'pause')],
     ['subscription is paused', 'a', async (setup) => setup.definitions.change(ID, { paused: true })],
     ['group "$(x) \\"y\\"\\n"', '$(x) "y"\n', rejected],
-    ['group resolve orders s1 GROUP --retry', '$(x)', rejected],
-    ['group resolve orders s1 GROUP --retry', '--all', rejected],
+    ["group resolve orders s1 '$(x)' --retry", '$(x)', rejected],
+    ['group resolve --retry -- orders s1 --all', '--all', rejected],
     ["group resolve orders s1 '' --retry", '', rejected],
   ])('has the words %s', async (words, group, arrange) => {
     const setup = await waiting();
