@@ -1,12 +1,7 @@
 import type { SubscriptionId } from '../../../contracts/subscription.ts';
 import type { GroupNumber } from '../../state/group-key.ts';
-import {
-  firstOutstanding,
-  type HeldIds,
-  type HeldIdsOptions,
-  heldIds,
-  withSteps,
-} from '../../state/ids/held-ids.ts';
+import { firstOutstanding } from '../../state/ids/first-outstanding.ts';
+import { type HeldIds, type HeldIdsOptions, heldIds, withSteps } from '../../state/ids/held-ids.ts';
 
 /** With the ids that no subscription holds any more, a count may reach this many times its limit. */
 const RELEASED_FACTOR = 2;

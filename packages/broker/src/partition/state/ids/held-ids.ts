@@ -1,8 +1,8 @@
 import type { IdHolder } from '../../../contracts/partition.ts';
-import type { DeletedRecords } from '../deleted-records.ts';
-import { type GroupNumber, keyOfGroup } from '../group-key.ts';
+import type { GroupNumber } from '../group-key.ts';
 import type { PartitionContext } from '../partition-context.ts';
-import { firstUnsettled, type SubscriptionProgress } from '../subscription-progress.ts';
+import type { SubscriptionProgress } from '../subscription-progress.ts';
+import { firstOutstanding } from './first-outstanding.ts';
 
 /** Ids that an estimate looks at. */
 const SAMPLES = 128;
@@ -39,19 +39,6 @@ export function heldIds(options: HeldIdsOptions): HeldIds {
   const releasedGroups = new Set(samples.map(({ group }) => group));
   for (const { group } of byAny) releasedGroups.delete(group);
   return { count: scaled(byAny.size), holders: holders.sort((a, b) => b.count - a.count), releasedGroups };
-}
-
-/**
- * The group's messages from this offset on may still get a step. A deleted message gets none,
- * although it stays unsettled until the subscription's scan has passed it.
- */
-export function firstOutstanding(
-  { deleted }: { readonly deleted: DeletedRecords },
-  progress: SubscriptionProgress,
-  group: GroupNumber,
-): number {
-  const key = keyOfGroup(group);
-  return Math.max(firstUnsettled(progress, key), deleted.endOf(key));
 }
 
 /** The subscriptions that have steps, or whose definition has not reached this node. */

@@ -10,7 +10,7 @@ import { ByteReader } from '@seriatim/bytes';
 import { beginCommand } from '../command.ts';
 import type { CommandTarget } from '../command-target.ts';
 import type { GroupNumber } from '../group-key.ts';
-import { firstOutstanding } from './held-ids.ts';
+import { firstOutstanding } from './first-outstanding.ts';
 import type { CheckTimes, IsUnsettled, ReviewTimes } from './id-table.ts';
 import { byteOfFlags, flagsOfByte } from './moved-ids.ts';
 
