@@ -257,3 +257,12 @@ it('names a command that keeps the retries by time', async () => {
     /alter t s --max-deliveries 9 --retry-for 1h$/,
   );
 });
+
+it('refuses to both keep and give up messages', async () => {
+  const { subscriptions } = await setUp();
+  const both = { expireAfter: 0, retainUnread: false } as const;
+  const refusal = { code: 'INVALID_SUBSCRIPTION' };
+  await expect(subscriptions.create({ ...PLACE, ...both })).rejects.toMatchObject(refusal);
+  await subscriptions.create(PLACE);
+  await expect(subscriptions.alter(PLACE.topic, PLACE.name, both)).rejects.toMatchObject(refusal);
+});

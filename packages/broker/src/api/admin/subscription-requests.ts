@@ -117,12 +117,17 @@ export function checkExpiry(
   throw new RefusalError('UNSUPPORTED', message);
 }
 
-/** Gives a new subscription the safe value of each setting whose 0 or false is not `named`. */
+/**
+ * Gives a new subscription the safe value of each setting whose 0 or false is not `named`. Throws
+ * INVALID_SUBSCRIPTION if the named values both keep and give up messages.
+ */
 export function withSafeDefaults(
   request: CreateSubscriptionRequest,
   named: readonly string[],
 ): CreateSubscriptionRequest {
   const lacks = (...names: string[]): boolean => !names.some((name) => named.includes(name));
+  if (!lacks('retainUnread') && !lacks('expireAfterMs') && !request.retainUnread && !request.expireAfterMs)
+    throw invalid('expire_after 0 keeps unsettled messages, and retain_unread false does not; name only one');
   return {
     ...request,
     ...(lacks('retainUnread') && { retainUnread: !request.expireAfterMs }),
