@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- retrying [--groups N] [--pause SECONDS] [--rounds N] [--seconds N] [--nodes N]`
+ * `npm run bench -- retrying [--groups N] [--pause SECONDS] [--rounds N] [--seconds N] [--nodes N]
+ * [--profile DIRECTORY]`
  *
  * Measures the rate of healthy groups in two clusters, in short turns. Both have the same further
  * groups, which are done in one and retry in the other. It also times the lists by cause.
@@ -15,6 +16,7 @@ import { crc32 } from 'node:zlib';
 import type { ConsumedMessage, Producer } from '@seriatim/client';
 import { ProcessCluster } from '../test/support/process-cluster.ts';
 import { bulkSend, secondsSince } from './support/bulk-send.ts';
+import { installProbe, profiled } from './support/probe.ts';
 import { median } from './support/statistics.ts';
 
 const topic = 'hooks';
@@ -25,6 +27,7 @@ const HEALTHY_GROUPS = 1_000;
 const BATCH_MESSAGES = 8_000;
 const WARM_UP_ROUNDS = 3;
 const WARM_UP_MILLISECONDS = 1_000;
+const PROFILED_TURNS = 4;
 const WAIT_SECONDS_MAX = 300;
 
 const option = (value: number) => ({ type: 'string', default: String(value) }) as const;
@@ -35,6 +38,7 @@ const { values } = parseArgs({
     rounds: option(15),
     seconds: option(2),
     nodes: option(3),
+    profile: { type: 'string' },
   },
 });
 const groups = Number(values.groups);
@@ -48,6 +52,7 @@ interface Side {
   readonly counts: { sent: number; handled: number; retries: number };
 }
 
+if (values.profile !== undefined) await installProbe();
 await withSide((well) => withSide((troubled) => compare(well, troubled)));
 
 async function withSide(use: (side: Side) => Promise<void>): Promise<void> {
@@ -93,6 +98,10 @@ async function compare(well: Side, troubled: Side): Promise<void> {
     const ratio = (await measure(troubled, 'with')) / (await measure(well, 'without'));
     if (round >= 0) ratios.push(ratio);
   }
+  if (values.profile !== undefined) {
+    await profile(values.profile, troubled, 'with');
+    await profile(values.profile, well, 'without');
+  }
   await troubled.nodes.cluster.admin.subscriptions.resume(topic, subscription);
   await timeLists(troubled);
   const each = ratios.map((ratio) => ratio.toFixed(2)).join(', ');
@@ -131,6 +140,14 @@ async function measure(side: Side, label: string): Promise<number> {
     `${label}: ${rate} healthy messages and ${retryRate} retries a second; nodes that lead: ${leaders.size}`,
   );
   return rate;
+}
+
+/** Writes CPU profiles of the client and the nodes during some more turns. */
+async function profile(directory: string, side: Side, label: string): Promise<void> {
+  const pids = [process, ...side.nodes.nodes].map(({ pid }, at) => [`${label}-${at}`, pid] as const);
+  await profiled(directory, Object.fromEntries(pids), async () => {
+    for (let turn = 0; turn < PROFILED_TURNS; turn++) await measure(side, label);
+  });
 }
 
 function healthyMessage(number: number): { group: string; value: string } {

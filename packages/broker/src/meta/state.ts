@@ -278,6 +278,7 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
    */
   get firstLevel(): number {
     const { generationOffset, restoredLevel = FLOOR_LEVEL } = this.#tables;
+    // Only a restore sets the offset.
     return generationOffset === undefined ? FEATURE_LEVEL : restoredLevel;
   }
   /** Changes with each recovery and each restore. */
@@ -459,7 +460,6 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   onSubscriptionChange(listener: (topic: TopicId) => void): void {
     this.#subscriptionListeners.push(listener);
   }
-  /** What was done to the whole of a subscription, oldest first. */
   /** The actions on the whole subscription, the oldest first. */
   subscriptionActions(id: SubscriptionId): readonly ActionRecord[] {
     return this.#tables.subscriptions.actions(id);

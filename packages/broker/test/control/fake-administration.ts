@@ -74,6 +74,7 @@ export class FakeAdministration implements AdministrationCaller {
           throw new RefusalError('STALE_ROUTE', 'take a higher epoch');
         }
         this.moves.push({ type: 'install', shard, groups });
+        return [];
       },
       remainders: async () => {
         this.#requireLeader(shard);

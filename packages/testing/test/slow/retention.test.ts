@@ -82,6 +82,7 @@ it('counts in all partitions what a shorter retention then removes', async () =>
   await broker.advance('1h');
   expect(await admin.topics.previewRetention({ topic: 't', retention: '7ms', retentionBytes: 0 })).toEqual({
     messages: 4,
+    fullBacklogs: [],
     unsettled: expect.arrayContaining([
       { subscription: 's', messages: 4 },
       { subscription: 'late', messages: 1 },

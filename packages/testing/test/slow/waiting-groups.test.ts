@@ -504,6 +504,7 @@ describe('declaring a subscription again', () => {
     for (const emitsTo of [['t', 'full'], [], ['t']]) expect(await keptOf({ emitsTo })).toEqual([]);
     expect(await keptOf({ emitsTo: ['t'], maxDeliveries: 7 })).toMatchObject([
       { setting: 'maxDeliveries', wanted: 7 },
+      { setting: 'retryFor', wanted: 0 },
     ]);
   });
 

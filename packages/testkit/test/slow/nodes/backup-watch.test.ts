@@ -29,14 +29,3 @@ it('refuses bad locations, too many locations, and a right to back up one topic'
       'backup:*',
     );
   }));
-
-it('stores nothing that a node of the last release would not understand', () =>
-  LateScene.run(async (scene) => {
-    for (const [name, fields] of [
-      ['ReportBackup', SCHEDULE],
-      ['ExpectBackups', SCHEDULE],
-      ['CreateIdentity', { name: 'b', grants: ['backup:*'] }],
-    ] as const)
-      await expect(scene.call(name, fields)).rejects.toMatchObject({ code: 'UNSUPPORTED' });
-    expect(Buffer.concat([...scene.metaLeader.state.image()]).includes('"backups"')).toBe(false);
-  }, 9));

@@ -168,7 +168,9 @@ function compare(
   const names = withImplied(fields).filter((name) => name !== (isSwitch ? 'expireAfterMs' : 'retainUnread'));
   const wanted = Object.fromEntries(names.map((name) => [name, all[name]]));
   const byAttempts = names.includes('maxDeliveries') && !all.retryForMs;
-  const maxDeliveries = Math.max(subscription.maxDeliveries, byAttempts ? all.maxDeliveries : 0);
+  // The request's range is checked only when it is raised.
+  const attempts = byAttempts ? Math.min(all.maxDeliveries, SUBSCRIPTION_SETTINGS.maxDeliveries.max) : 0;
+  const maxDeliveries = Math.max(subscription.maxDeliveries, attempts);
   const found: Found = {
     ...subscription,
     emitsTo,
