@@ -247,10 +247,19 @@ export class PagedMap<V, K extends number = number> {
     else this.#pages.change(place)?.delete(key);
   }
 
+  /** True if a value passes the test. */
+  some(test: (value: V) => boolean): boolean {
+    for (const page of this.#pages.pages)
+      for (const value of page?.values() ?? []) if (test(value)) return true;
+    return false;
+  }
+
   /** By rising key. */
   *entries(): Generator<readonly [key: K, value: V]> {
     for (const page of this.#pages.pages) {
-      if (page !== null) yield* [...page].sort(([a], [b]) => a - b);
+      if (page === null) continue;
+      // A typed array sorts without a callback.
+      for (const key of new Uint32Array(page.keys()).sort()) yield [key as K, page.get(key as K) as V];
     }
   }
 

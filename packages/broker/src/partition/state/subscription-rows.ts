@@ -111,6 +111,8 @@ const FAILURES = 5;
 const DELAY = 6;
 const DEAD_LETTERS = 7;
 const STRIDE = 8;
+/** In an image, a yield costs more than a row. */
+const ROWS_PER_YIELD = 64;
 /** More than any delay that a NACK can ask for, and less than any time stamp. */
 const DELAY_MILLISECONDS_MAX = 2 ** 33;
 /** Rows in a page, a power of two. */
@@ -382,7 +384,7 @@ export class SubscriptionRows {
     writer.varint(this.#count);
     for (let row = 0; row < this.#count; row++) {
       for (let field = 0; field < STRIDE; field++) writer.varint(this.#get(row, field));
-      yield;
+      if (row % ROWS_PER_YIELD === 0) yield;
     }
     writer.varint(this.details.size);
     for (const [key, { time, reason }] of this.details.entries()) {

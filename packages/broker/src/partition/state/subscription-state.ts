@@ -154,8 +154,8 @@ export class SubscriptionsState {
     const all = [...this.all()];
     if (all.some(({ historyEnd, removedBeforeStart }) => historyEnd > 0 || removedBeforeStart > 0))
       return HISTORY_SINCE;
-    for (const { rows } of all)
-      for (const [, { postponed }] of rows.streaks.entries()) if (postponed > 0) return POSTPONED_TIME_SINCE;
+    if (all.some(({ rows }) => rows.streaks.some(({ postponed }) => postponed > 0)))
+      return POSTPONED_TIME_SINCE;
     if (all.some(({ rows }) => rows.streaks.size > 0)) return STREAKS_SINCE;
     return all.some(({ actions }) => actions.some(({ key }) => key === ENDED)) ? ENDED_NAMES_SINCE : 0;
   }
