@@ -116,7 +116,7 @@ export class Leader {
     this.#opener = new WriterOpener({ ...context, onOldRoutes: closeRoutes, onMovedRoutes: removeRoutes });
 
     const subscriptions = new PartitionSubscriptions(context);
-    const administration = new GroupAdministration({ ...context, subscriptions });
+    const administration = new GroupAdministration({ ...context, holds, subscriptions });
     const firing = new TimerFiring(context);
     const clearedTimers = new ClearedTimerCleaner(context);
     this.timers = new TimerAdministration({ ...context, clearedTimers });

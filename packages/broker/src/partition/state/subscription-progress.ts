@@ -39,7 +39,7 @@ export class SubscriptionProgress {
   start = 0;
   /** Messages that its start asked for, but that retention had removed. They don't count as lost. */
   removedBeforeStart = 0;
-  /** The end of the messages that were stored when this generation began; 0: it began after them. */
+  /** The end of the stored messages that its start has added to the backlog; 0: none. */
   historyEnd = 0;
   /** Everything below is settled, except in groups that are behind. */
   floor = 0;

@@ -69,6 +69,7 @@ import { encodeInstallIds, idGap, idPiece } from '../../state/ids/id-pieces.ts';
 import { type StayView, viewOfGroup } from '../../state/stay-view.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import { encodePosition } from '../../state/subscription-command.ts';
+import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_PARKED, FLAG_PAUSED } from '../../state/subscription-rows.ts';
 import type { Appender } from '../append/appender.ts';
 import type { SubscriptionsContext } from '../dispatch/dispatch-context.ts';
@@ -122,6 +123,7 @@ export interface GroupAdministrationOptions
     StatePageOptions,
     LaterStaysOptions,
     MovedStatesOptions {
+  readonly holds: { historyEndAfter(before: SubscriptionProgress | undefined): number };
   readonly outboxes: Outboxes;
   readonly source: StatePageOptions['source'] & StepPageOptions['source'];
   readonly sleeping: TermSleepers;
@@ -169,7 +171,7 @@ export class GroupAdministration implements PartitionAdministration {
   }
 
   async #changePosition(change: PositionChange): Promise<PinnedStart> {
-    const { state, log, clock, notesHistory, subscriptions } = this.#options;
+    const { state, log, clock, holds, notesHistory, subscriptions } = this.#options;
     const { subscription, generation, operation, type } = change;
     const before = state.subscriptions.get(subscription);
     const isThere = before !== undefined && before.generation >= generation;
@@ -183,14 +185,14 @@ export class GroupAdministration implements PartitionAdministration {
     }
     const { floor, removed } =
       type === 'drop' ? { floor: 0, removed: 0 } : await findStart(change.start, log);
+    const historyEnd = holds.historyEndAfter(before);
     const time = clock.wallTime();
     // What lies before the start counts as done.
     const position = { type, time, subscription, generation, operation, floor, done: floor };
     const command = encodePosition({
       ...position,
       clearsState: change.start.clearsState,
-      ...(type === 'pin' &&
-        notesHistory() && { removed, historyEnd: floor < state.nextOffset ? state.nextOffset : 0 }),
+      ...(type === 'pin' && notesHistory() && { removed, historyEnd: floor < historyEnd ? historyEnd : 0 }),
     });
     await this.#options.term.commitForCaller(command);
     const after = state.subscriptions.get(subscription);

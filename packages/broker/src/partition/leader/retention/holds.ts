@@ -87,6 +87,15 @@ export class Holds {
     return holds.sort((a, b) => b.sizeRatio - a.sizeRatio || a.offset - b.offset);
   }
 
+  /**
+   * Where the history of a new generation ends, which does not count for the size limit. It ends at
+   * the backlog that the subscription has already, or else at the end of the log.
+   */
+  historyEndAfter(before: SubscriptionProgress | undefined): number {
+    const first = before && this.#firstOf(before).from(this.#startOf(before, this.#options.clockTrusted()));
+    return Math.max(first?.offset ?? this.#options.state.nextOffset, before?.historyEnd ?? 0);
+  }
+
   /** The topic's retention and the expiry of each subscription. */
   periods(): number[] {
     const { retentionMs } = this.#options.settings();

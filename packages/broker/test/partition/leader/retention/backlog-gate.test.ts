@@ -165,6 +165,14 @@ describe('a partition at its size limit', () => {
     expect(stored).toBe(10);
   });
 
+  it('goes on refusing after a reset that keeps the backlog', async () => {
+    const setup = await full();
+    setup.definitions.change(ID, { generation: 2 });
+    await pin(setup, 1, 2);
+    await pass(setup, 1_000);
+    expect(await refusal(setup)).toContain('subscription "s1"');
+  });
+
   it('takes sends before the upgrade is finished, and still reports the ratio', async () => {
     const setup = await full({}, { hasExpiryLevel: () => false });
     expect(await refusal(setup)).toBeNull();
