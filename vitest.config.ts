@@ -1,4 +1,4 @@
-import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config';
+import { defineConfig, type Plugin, type TestProjectInlineConfiguration } from 'vitest/config';
 import { BaseSequencer, type TestSpecification } from 'vitest/node';
 import { MODULE_CACHE } from './scripts/lib/prepare.mjs';
 import { CI_LIST } from './scripts/lib/suites.mjs';
@@ -64,12 +64,24 @@ const onSharedCluster: Settings = { ...sideBySide, globalSetup: 'test/support/st
 /** Real nodes under full load, or with a stopwatch. */
 const alone: Settings = { maxWorkers: 1, testTimeout: 120_000, hookTimeout: 120_000 };
 
+/**
+ * Keeps the modules of a global setup out of the cache. Vitest 4.1 reads them back as bytes, and
+ * then ends at the first stack trace that goes through one.
+ */
+const uncachedSetup: Plugin = {
+  name: 'uncached-setup',
+  configureVitest({ experimental_defineCacheKeyGenerator: defineKey }) {
+    defineKey(({ environment }) => (environment.name === '__vitest__' ? false : undefined));
+  },
+};
+
 /** Projects run in the order of their `turn`. Those with the same turn share their workers. */
 function project(name: string, turn: number, settings: Settings, include: string[], exclude: string[] = []) {
   // Tests import the packages' sources. Only the processes that they start run the compiled code.
   const conditions = ['seriatim-source'];
   const otherSystems = process.platform === 'linux' ? [] : ['**/*.linux.test.ts'];
   return {
+    plugins: settings.globalSetup === undefined ? [] : [uncachedSetup],
     resolve: { conditions },
     ssr: { resolve: { conditions, externalConditions: conditions } },
     test: {
