@@ -245,7 +245,7 @@ describe('AdvanceClock', () => {
       for await (const one of cluster.admin.groups.listParked('jobs', 'run')) groups.push(one);
       return groups.length;
     };
-    await testing.advance(59 * MINUTE);
+    await testing.advance(59 * MINUTE, 100_000);
     expect(await parked()).toBe(0);
     await testing.advance(2 * MINUTE);
     expect(await parked()).toBe(100);

@@ -371,7 +371,8 @@ it('goes on beside a partition that a subscription holds back, and keeps its ord
   await commit(to('a', '3'), 'held');
   await commit(to('a', 'second'));
   await drained(43);
-  await eventually(async () => (await events.status()).stoppedGroups === 40);
+  // One of the 41 groups may be on its first attempt still.
+  await eventually(async () => (await events.status()).stoppedGroups >= 40);
   const [stopped] = (await events.status()).stopped;
   expect(stopped).toMatchObject({ code: 'BACKLOG_FULL', reason: expect.stringContaining('forgotten') });
   await topics.alter('held', { retentionBytes: 0 });
