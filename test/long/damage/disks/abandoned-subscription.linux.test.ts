@@ -17,6 +17,7 @@ const SMALL_DISK_BYTES = 1_792 * MIB;
 const PRODUCE_BYTES_MIN = 512 * MIB;
 const VALUE = randomBytes(MIB / 4);
 const GROUPS = 24;
+const REFILLS_MAX = 3;
 const WAIT_MILLISECONDS = 60_000;
 let nodes: ProcessCluster;
 
@@ -73,20 +74,24 @@ async function refusalOf(topic: string): Promise<SeriatimError> {
 
 /**
  * One producer sends to both topics. The other topic takes all at once, and the held one after the
- * command that the refusal names. Gives the seconds from the end of that command.
+ * command that the refusal names. Gives the seconds from the end of that command, or null if the
+ * held topic has taken the sends before it.
  */
-async function recover(topic: string): Promise<number> {
+async function recover(topic: string): Promise<number | null> {
   const { message } = await refusalOf(topic);
   const producer = nodes.cluster.producer({ timeout: WAIT_MILLISECONDS });
   const groups = Array.from({ length: GROUPS }, (_, at) => `g${at}`);
   const toAll = (value: string | Buffer) => groups.map((group) => ({ group, value }));
   const before = await nodes.storedMessages(topic);
+  const others = await nodes.storedMessages('other');
   const waiting = Promise.all(['1', '2'].map((value) => producer.send(topic, toAll(value))));
   for (let round = 0; round < 10; round++) await producer.send('other', toAll(VALUE));
-  expect([await nodes.storedMessages('other'), await nodes.storedMessages(topic)]).toEqual([
-    10 * GROUPS,
-    before,
-  ]);
+  expect(await nodes.storedMessages('other')).toBe(others + 10 * GROUPS);
+  if ((await nodes.storedMessages(topic)) !== before) {
+    await waiting;
+    await producer.close();
+    return null;
+  }
 
   const command = /npx seriatim (subscription delete \w+ \w+)/.exec(message)?.[1] ?? message;
   expect(await seriatim(nodes.endpoints, ...command.split(' '), '--yes')).toMatchObject({ code: 0 });
@@ -125,7 +130,8 @@ it('stops at the size limit, and tells each kind of sender why', async () => {
   expect(call).toMatchObject({ code: 'BACKLOG_FULL', message });
 
   const seconds = await recover('limited');
-  console.log(`refused at ${mebibytes(bytes)}; sends work ${seconds.toFixed(1)} s after the remedy`);
+  expect(seconds).not.toBeNull();
+  console.log(`refused at ${mebibytes(bytes)}; sends work ${seconds?.toFixed(1)} s after the remedy`);
 });
 
 it('leaves space for other topics on two small disks beside a large one', async () => {
@@ -140,8 +146,15 @@ it('leaves space for other topics on two small disks beside a large one', async 
   const freeBytes = await leastFreeBytes();
   expect(freeBytes).toBeGreaterThan(PRODUCE_BYTES_MIN);
 
-  const seconds = await recover('unlimited');
+  let seconds = await recover('unlimited');
+  // The nodes free their journals at some moment, and the held topic may use that space too.
+  for (let refills = 0; seconds === null && refills < REFILLS_MAX; refills++) {
+    await fill('unlimited', SMALL_DISK_BYTES);
+    expect(await leastFreeBytes()).toBeGreaterThan(PRODUCE_BYTES_MIN);
+    seconds = await recover('unlimited');
+  }
+  expect(seconds).not.toBeNull();
   await until('free space', WAIT_MILLISECONDS, async () => (await leastFreeBytes()) > 2 * PRODUCE_BYTES_MIN);
   const refusal = `refused at ${mebibytes(bytes)}, with ${mebibytes(freeBytes)} free`;
-  console.log(`${refusal}; sends work ${seconds.toFixed(1)} s after the remedy`);
+  console.log(`${refusal}; sends work ${seconds?.toFixed(1)} s after the remedy`);
 });
