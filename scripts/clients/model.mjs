@@ -34,7 +34,7 @@ import { root as repository } from '../lib/prepare.mjs';
 const NOT_WRAPPED = new Set([
   ...['Workers', 'Testing', 'Backup', 'BackupWatch'],
   ...['InitProducer', 'OpenWriter', 'OrderedProduce', 'OrderedProduceStream', 'Produce', 'Fetch'],
-  ...['Consume', 'Call', 'AwaitReplies', 'AwaitRepliesStream', 'ListSteps', 'GetTrend'],
+  ...['Consume', 'Call', 'AwaitReplies', 'AwaitRepliesStream', 'ListSteps', 'GetTrend', 'MergeStates'],
 ]);
 /** Calls that change nothing, or whose repeat has no further effect. */
 const REPEATABLE = /^(?:Get|List|Describe|Explain|Find|Preview|Watch|Declare|Create(?:Topic|Subscription)$)/;

@@ -5,7 +5,6 @@ import { encodeStoredState } from '@seriatim/protocol';
 import { vi } from 'vitest';
 import { OpenStep } from '../../packages/client/src/consumer/steps/open-step.ts';
 import { fitting, readValue } from '../../packages/client/src/typed/json-value.ts';
-import { StateWarnings } from '../../packages/client/src/typed/state/state-warnings.ts';
 import { StepState } from '../../packages/client/src/typed/state/step-state.ts';
 
 /** Gives the JSON that is stored after the handler. */
@@ -13,13 +12,12 @@ export async function afterStep(
   schema: StandardSchema,
   stored: string,
   handler: (state: StepState) => unknown,
-  warnings = new StateWarnings(),
 ): Promise<string> {
   const message = { group: 'ann', sequence: 1, subscription: 'ledger', headers: [] };
   const state = encodeStoredState({ state: Buffer.from(stored), timers: [] });
   const step = new OpenStep({ stored: state, canRefuse: false }, message as never, message as never);
   const output = fitting(await readValue(schema, stored), 'the stored state');
-  await handler(new StepState(step, schema, warnings, output));
+  await handler(new StepState(step, schema, output));
   return Buffer.from(step.sharedState).toString();
 }
 

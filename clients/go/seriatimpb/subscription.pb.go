@@ -6118,6 +6118,231 @@ func (*SetStateResponse) Descriptor() ([]byte, []int) {
 	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{61}
 }
 
+type MergeStatesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most 256, with 512 KiB of states together.
+	Merges        []*StateMerge `protobuf:"bytes,1,rep,name=merges,proto3" json:"merges,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MergeStatesRequest) Reset() {
+	*x = MergeStatesRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[62]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MergeStatesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MergeStatesRequest) ProtoMessage() {}
+
+func (x *MergeStatesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[62]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MergeStatesRequest.ProtoReflect.Descriptor instead.
+func (*MergeStatesRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{62}
+}
+
+func (x *MergeStatesRequest) GetMerges() []*StateMerge {
+	if x != nil {
+		return x.Merges
+	}
+	return nil
+}
+
+// Each of the three states is JSON in UTF-8. `stored` and `state` have up to 64 KiB, and `read` has
+// up to 256 KiB.
+type StateMerge struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Stored []byte                 `protobuf:"bytes,1,opt,name=stored,proto3" json:"stored,omitempty"`
+	// The stored state as the client's type has read it, encoded before anything could change it.
+	Read []byte `protobuf:"bytes,2,opt,name=read,proto3" json:"read,omitempty"`
+	// The new state, as that type writes it.
+	State []byte `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`
+	// For the earlier results of this merge, in order.
+	Verdicts      []bool `protobuf:"varint,4,rep,packed,name=verdicts,proto3" json:"verdicts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StateMerge) Reset() {
+	*x = StateMerge{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[63]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StateMerge) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StateMerge) ProtoMessage() {}
+
+func (x *StateMerge) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[63]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StateMerge.ProtoReflect.Descriptor instead.
+func (*StateMerge) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{63}
+}
+
+func (x *StateMerge) GetStored() []byte {
+	if x != nil {
+		return x.Stored
+	}
+	return nil
+}
+
+func (x *StateMerge) GetRead() []byte {
+	if x != nil {
+		return x.Read
+	}
+	return nil
+}
+
+func (x *StateMerge) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *StateMerge) GetVerdicts() []bool {
+	if x != nil {
+		return x.Verdicts
+	}
+	return nil
+}
+
+type MergeStatesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each merge, in order.
+	Results       []*MergedState `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MergeStatesResponse) Reset() {
+	*x = MergeStatesResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[64]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MergeStatesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MergeStatesResponse) ProtoMessage() {}
+
+func (x *MergeStatesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[64]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MergeStatesResponse.ProtoReflect.Descriptor instead.
+func (*MergeStatesResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{64}
+}
+
+func (x *MergeStatesResponse) GetResults() []*MergedState {
+	if x != nil {
+		return x.Results
+	}
+	return nil
+}
+
+type MergedState struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	State []byte                 `protobuf:"bytes,1,opt,name=state,proto3" json:"state,omitempty"`
+	// False: the state is only a trial, which shows whether the type reads a stored field.
+	Last bool `protobuf:"varint,2,opt,name=last,proto3" json:"last,omitempty"`
+	// Why the states can't be merged, for people. It names the field's path. Empty: they can.
+	Problem       string `protobuf:"bytes,3,opt,name=problem,proto3" json:"problem,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MergedState) Reset() {
+	*x = MergedState{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[65]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MergedState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MergedState) ProtoMessage() {}
+
+func (x *MergedState) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[65]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MergedState.ProtoReflect.Descriptor instead.
+func (*MergedState) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{65}
+}
+
+func (x *MergedState) GetState() []byte {
+	if x != nil {
+		return x.State
+	}
+	return nil
+}
+
+func (x *MergedState) GetLast() bool {
+	if x != nil {
+		return x.Last
+	}
+	return false
+}
+
+func (x *MergedState) GetProblem() string {
+	if x != nil {
+		return x.Problem
+	}
+	return ""
+}
+
 var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
@@ -6606,7 +6831,21 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\rhead_sequence\x18\x05 \x01(\x04R\fheadSequence\x12\x10\n" +
 	"\x03who\x18\x06 \x01(\tR\x03who\x12\x10\n" +
 	"\x03why\x18\a \x01(\tR\x03why\"\x12\n" +
-	"\x10SetStateResponse*\xf3\x02\n" +
+	"\x10SetStateResponse\"E\n" +
+	"\x12MergeStatesRequest\x12/\n" +
+	"\x06merges\x18\x01 \x03(\v2\x17.seriatim.v1.StateMergeR\x06merges\"j\n" +
+	"\n" +
+	"StateMerge\x12\x16\n" +
+	"\x06stored\x18\x01 \x01(\fR\x06stored\x12\x12\n" +
+	"\x04read\x18\x02 \x01(\fR\x04read\x12\x14\n" +
+	"\x05state\x18\x03 \x01(\fR\x05state\x12\x1a\n" +
+	"\bverdicts\x18\x04 \x03(\bR\bverdicts\"I\n" +
+	"\x13MergeStatesResponse\x122\n" +
+	"\aresults\x18\x01 \x03(\v2\x18.seriatim.v1.MergedStateR\aresults\"Q\n" +
+	"\vMergedState\x12\x14\n" +
+	"\x05state\x18\x01 \x01(\fR\x05state\x12\x12\n" +
+	"\x04last\x18\x02 \x01(\bR\x04last\x12\x18\n" +
+	"\aproblem\x18\x03 \x01(\tR\aproblem*\xf3\x02\n" +
 	"\x0eSettlementKind\x12\x17\n" +
 	"\x13SETTLEMENT_KIND_ACK\x10\x00\x12\x18\n" +
 	"\x14SETTLEMENT_KIND_NACK\x10\x01\x12\x1a\n" +
@@ -6669,7 +6908,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vStateChoice\x12\x1c\n" +
 	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
-	"\x12STATE_CHOICE_CLEAR\x10\x022\xd7\x10\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\xa9\x11\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12h\n" +
 	"\x13DeclareSubscription\x12'.seriatim.v1.DeclareSubscriptionRequest\x1a(.seriatim.v1.DeclareSubscriptionResponse\x12e\n" +
@@ -6691,7 +6930,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\bGetState\x12\x1c.seriatim.v1.GetStateRequest\x1a\x1d.seriatim.v1.GetStateResponse\x12M\n" +
 	"\n" +
 	"ListStates\x12\x1e.seriatim.v1.ListStatesRequest\x1a\x1f.seriatim.v1.ListStatesResponse\x12G\n" +
-	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponse\x12;\n" +
+	"\bSetState\x12\x1c.seriatim.v1.SetStateRequest\x1a\x1d.seriatim.v1.SetStateResponse\x12P\n" +
+	"\vMergeStates\x12\x1f.seriatim.v1.MergeStatesRequest\x1a .seriatim.v1.MergeStatesResponse\x12;\n" +
 	"\x04Call\x12\x18.seriatim.v1.CallRequest\x1a\x19.seriatim.v1.CallResponse\x12U\n" +
 	"\fAwaitReplies\x12 .seriatim.v1.AwaitRepliesRequest\x1a!.seriatim.v1.AwaitRepliesResponse0\x01\x12]\n" +
 	"\x12AwaitRepliesStream\x12 .seriatim.v1.AwaitRepliesRequest\x1a!.seriatim.v1.AwaitRepliesResponse(\x010\x01B\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
@@ -6709,7 +6949,7 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
 	(TimerKeeping)(0),                       // 1: seriatim.v1.TimerKeeping
@@ -6782,17 +7022,21 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*ListedState)(nil),                     // 68: seriatim.v1.ListedState
 	(*SetStateRequest)(nil),                 // 69: seriatim.v1.SetStateRequest
 	(*SetStateResponse)(nil),                // 70: seriatim.v1.SetStateResponse
-	(*Message)(nil),                         // 71: seriatim.v1.Message
-	(*DeclarationReport)(nil),               // 72: seriatim.v1.DeclarationReport
-	(*PendingTimer)(nil),                    // 73: seriatim.v1.PendingTimer
-	(*Effects)(nil),                         // 74: seriatim.v1.Effects
+	(*MergeStatesRequest)(nil),              // 71: seriatim.v1.MergeStatesRequest
+	(*StateMerge)(nil),                      // 72: seriatim.v1.StateMerge
+	(*MergeStatesResponse)(nil),             // 73: seriatim.v1.MergeStatesResponse
+	(*MergedState)(nil),                     // 74: seriatim.v1.MergedState
+	(*Message)(nil),                         // 75: seriatim.v1.Message
+	(*DeclarationReport)(nil),               // 76: seriatim.v1.DeclarationReport
+	(*PendingTimer)(nil),                    // 77: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 78: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	10, // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
 	53, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
 	12, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	71, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	75, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
 	1,  // 5: seriatim.v1.ConsumeResponse.timer_keeping:type_name -> seriatim.v1.TimerKeeping
 	2,  // 6: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
 	3,  // 7: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
@@ -6800,7 +7044,7 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	19, // 9: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
 	13, // 10: seriatim.v1.DeclareSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
 	19, // 11: seriatim.v1.DeclareSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	72, // 12: seriatim.v1.DeclareSubscriptionResponse.report:type_name -> seriatim.v1.DeclarationReport
+	76, // 12: seriatim.v1.DeclareSubscriptionResponse.report:type_name -> seriatim.v1.DeclarationReport
 	13, // 13: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
 	19, // 14: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
 	3,  // 15: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
@@ -6815,7 +7059,7 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	30, // 24: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
 	8,  // 25: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
 	5,  // 26: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	73, // 27: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	77, // 27: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
 	57, // 28: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
 	39, // 29: seriatim.v1.ExplainGroupResponse.memory:type_name -> seriatim.v1.GroupMemory
 	42, // 30: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
@@ -6824,70 +7068,74 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	6,  // 33: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
 	56, // 34: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
 	7,  // 35: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	71, // 36: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	75, // 36: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
 	52, // 37: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	74, // 38: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	78, // 38: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
 	55, // 39: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
 	56, // 40: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
 	56, // 41: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
 	56, // 42: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	71, // 43: seriatim.v1.CallRequest.message:type_name -> seriatim.v1.Message
+	75, // 43: seriatim.v1.CallRequest.message:type_name -> seriatim.v1.Message
 	60, // 44: seriatim.v1.CallResponse.receipt:type_name -> seriatim.v1.CallReceipt
 	61, // 45: seriatim.v1.CallResponse.answer:type_name -> seriatim.v1.CallAnswer
 	60, // 46: seriatim.v1.AwaitRepliesRequest.receipts:type_name -> seriatim.v1.CallReceipt
 	61, // 47: seriatim.v1.AwaitRepliesResponse.answers:type_name -> seriatim.v1.CallAnswer
 	68, // 48: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
-	9,  // 49: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
-	15, // 50: seriatim.v1.Subscriptions.DeclareSubscription:input_type -> seriatim.v1.DeclareSubscriptionRequest
-	13, // 51: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
-	17, // 52: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
-	20, // 53: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
-	22, // 54: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
-	26, // 55: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
-	28, // 56: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
-	31, // 57: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
-	33, // 58: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
-	35, // 59: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
-	37, // 60: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
-	40, // 61: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
-	43, // 62: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
-	48, // 63: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	46, // 64: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
-	50, // 65: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	64, // 66: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	66, // 67: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
-	69, // 68: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	58, // 69: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
-	62, // 70: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
-	62, // 71: seriatim.v1.Subscriptions.AwaitRepliesStream:input_type -> seriatim.v1.AwaitRepliesRequest
-	11, // 72: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	16, // 73: seriatim.v1.Subscriptions.DeclareSubscription:output_type -> seriatim.v1.DeclareSubscriptionResponse
-	14, // 74: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	18, // 75: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	21, // 76: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	23, // 77: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	27, // 78: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	29, // 79: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	32, // 80: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	34, // 81: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	36, // 82: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	38, // 83: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	41, // 84: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	44, // 85: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
-	49, // 86: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	47, // 87: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
-	51, // 88: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	65, // 89: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	67, // 90: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
-	70, // 91: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	59, // 92: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
-	63, // 93: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
-	63, // 94: seriatim.v1.Subscriptions.AwaitRepliesStream:output_type -> seriatim.v1.AwaitRepliesResponse
-	72, // [72:95] is the sub-list for method output_type
-	49, // [49:72] is the sub-list for method input_type
-	49, // [49:49] is the sub-list for extension type_name
-	49, // [49:49] is the sub-list for extension extendee
-	0,  // [0:49] is the sub-list for field type_name
+	72, // 49: seriatim.v1.MergeStatesRequest.merges:type_name -> seriatim.v1.StateMerge
+	74, // 50: seriatim.v1.MergeStatesResponse.results:type_name -> seriatim.v1.MergedState
+	9,  // 51: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
+	15, // 52: seriatim.v1.Subscriptions.DeclareSubscription:input_type -> seriatim.v1.DeclareSubscriptionRequest
+	13, // 53: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
+	17, // 54: seriatim.v1.Subscriptions.AlterSubscription:input_type -> seriatim.v1.AlterSubscriptionRequest
+	20, // 55: seriatim.v1.Subscriptions.ListSubscriptions:input_type -> seriatim.v1.ListSubscriptionsRequest
+	22, // 56: seriatim.v1.Subscriptions.DescribeSubscription:input_type -> seriatim.v1.DescribeSubscriptionRequest
+	26, // 57: seriatim.v1.Subscriptions.DeleteSubscription:input_type -> seriatim.v1.DeleteSubscriptionRequest
+	28, // 58: seriatim.v1.Subscriptions.ResetSubscription:input_type -> seriatim.v1.ResetSubscriptionRequest
+	31, // 59: seriatim.v1.Subscriptions.PauseSubscription:input_type -> seriatim.v1.PauseSubscriptionRequest
+	33, // 60: seriatim.v1.Subscriptions.ResumeSubscription:input_type -> seriatim.v1.ResumeSubscriptionRequest
+	35, // 61: seriatim.v1.Subscriptions.RewindGroup:input_type -> seriatim.v1.RewindGroupRequest
+	37, // 62: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
+	40, // 63: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
+	43, // 64: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
+	48, // 65: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	46, // 66: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
+	50, // 67: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	64, // 68: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	66, // 69: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
+	69, // 70: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	71, // 71: seriatim.v1.Subscriptions.MergeStates:input_type -> seriatim.v1.MergeStatesRequest
+	58, // 72: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
+	62, // 73: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
+	62, // 74: seriatim.v1.Subscriptions.AwaitRepliesStream:input_type -> seriatim.v1.AwaitRepliesRequest
+	11, // 75: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	16, // 76: seriatim.v1.Subscriptions.DeclareSubscription:output_type -> seriatim.v1.DeclareSubscriptionResponse
+	14, // 77: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	18, // 78: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	21, // 79: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	23, // 80: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	27, // 81: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	29, // 82: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	32, // 83: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	34, // 84: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	36, // 85: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	38, // 86: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	41, // 87: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	44, // 88: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	49, // 89: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	47, // 90: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	51, // 91: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	65, // 92: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	67, // 93: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
+	70, // 94: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	73, // 95: seriatim.v1.Subscriptions.MergeStates:output_type -> seriatim.v1.MergeStatesResponse
+	59, // 96: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
+	63, // 97: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
+	63, // 98: seriatim.v1.Subscriptions.AwaitRepliesStream:output_type -> seriatim.v1.AwaitRepliesResponse
+	75, // [75:99] is the sub-list for method output_type
+	51, // [51:75] is the sub-list for method input_type
+	51, // [51:51] is the sub-list for extension type_name
+	51, // [51:51] is the sub-list for extension extendee
+	0,  // [0:51] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_subscription_proto_init() }
@@ -6903,7 +7151,7 @@ func file_seriatim_v1_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   62,
+			NumMessages:   66,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -38,6 +38,7 @@ const (
 	Subscriptions_GetState_FullMethodName                = "/seriatim.v1.Subscriptions/GetState"
 	Subscriptions_ListStates_FullMethodName              = "/seriatim.v1.Subscriptions/ListStates"
 	Subscriptions_SetState_FullMethodName                = "/seriatim.v1.Subscriptions/SetState"
+	Subscriptions_MergeStates_FullMethodName             = "/seriatim.v1.Subscriptions/MergeStates"
 	Subscriptions_Call_FullMethodName                    = "/seriatim.v1.Subscriptions/Call"
 	Subscriptions_AwaitReplies_FullMethodName            = "/seriatim.v1.Subscriptions/AwaitReplies"
 	Subscriptions_AwaitRepliesStream_FullMethodName      = "/seriatim.v1.Subscriptions/AwaitRepliesStream"
@@ -160,6 +161,15 @@ type SubscriptionsClient interface {
 	// state has no effect, and runs again. A parked group stays parked. Errors as GetState and
 	// ResolveGroup.
 	SetState(ctx context.Context, in *SetStateRequest, opts ...grpc.CallOption) (*SetStateResponse, error)
+	// Applies a client's change to a stored JSON state, so that the fields which its type does not
+	// know stay. Any node answers, from the request alone. A client needs it only if its type writes
+	// the stored state with other bytes. It then repeats these steps:
+	//  1. Make this call. If the result has a `problem`, fail with it.
+	//  2. Read the result's `state` with the type. The verdict is true if that gives the same value as
+	//     the client's own `state` does, and false if it gives another value or an error.
+	//  3. If the verdict is true and the result is `last`, store that state. Otherwise add the verdict
+	//     to `verdicts`.
+	MergeStates(ctx context.Context, in *MergeStatesRequest, opts ...grpc.CallOption) (*MergeStatesResponse, error)
 	// Stores a message under an id, and waits for the reply of its step. Once the message is stored,
 	// the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
 	// its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
@@ -396,6 +406,16 @@ func (c *subscriptionsClient) SetState(ctx context.Context, in *SetStateRequest,
 	return out, nil
 }
 
+func (c *subscriptionsClient) MergeStates(ctx context.Context, in *MergeStatesRequest, opts ...grpc.CallOption) (*MergeStatesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(MergeStatesResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_MergeStates_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *subscriptionsClient) Call(ctx context.Context, in *CallRequest, opts ...grpc.CallOption) (*CallResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(CallResponse)
@@ -555,6 +575,15 @@ type SubscriptionsServer interface {
 	// state has no effect, and runs again. A parked group stays parked. Errors as GetState and
 	// ResolveGroup.
 	SetState(context.Context, *SetStateRequest) (*SetStateResponse, error)
+	// Applies a client's change to a stored JSON state, so that the fields which its type does not
+	// know stay. Any node answers, from the request alone. A client needs it only if its type writes
+	// the stored state with other bytes. It then repeats these steps:
+	//  1. Make this call. If the result has a `problem`, fail with it.
+	//  2. Read the result's `state` with the type. The verdict is true if that gives the same value as
+	//     the client's own `state` does, and false if it gives another value or an error.
+	//  3. If the verdict is true and the result is `last`, store that state. Otherwise add the verdict
+	//     to `verdicts`.
+	MergeStates(context.Context, *MergeStatesRequest) (*MergeStatesResponse, error)
 	// Stores a message under an id, and waits for the reply of its step. Once the message is stored,
 	// the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
 	// its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
@@ -638,6 +667,9 @@ func (UnimplementedSubscriptionsServer) ListStates(context.Context, *ListStatesR
 }
 func (UnimplementedSubscriptionsServer) SetState(context.Context, *SetStateRequest) (*SetStateResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetState not implemented")
+}
+func (UnimplementedSubscriptionsServer) MergeStates(context.Context, *MergeStatesRequest) (*MergeStatesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method MergeStates not implemented")
 }
 func (UnimplementedSubscriptionsServer) Call(context.Context, *CallRequest) (*CallResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method Call not implemented")
@@ -1011,6 +1043,24 @@ func _Subscriptions_SetState_Handler(srv interface{}, ctx context.Context, dec f
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Subscriptions_MergeStates_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(MergeStatesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).MergeStates(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_MergeStates_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).MergeStates(ctx, req.(*MergeStatesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Subscriptions_Call_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(CallRequest)
 	if err := dec(in); err != nil {
@@ -1125,6 +1175,10 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "SetState",
 			Handler:    _Subscriptions_SetState_Handler,
+		},
+		{
+			MethodName: "MergeStates",
+			Handler:    _Subscriptions_MergeStates_Handler,
 		},
 		{
 			MethodName: "Call",

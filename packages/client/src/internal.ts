@@ -23,4 +23,6 @@ export { emitWarning } from './contracts/standard-error.ts';
 export { guardSends } from './producer/guarded-sends.ts';
 export { pinSequence } from './producer/pinned-sequence.ts';
 export { RecentMap } from './runtime/recent-map.ts';
+export { parseTree } from './typed/state/json-tree.ts';
+export { mergeState } from './typed/state/merge.ts';
 export { storedValueOf, subscriptionOf } from './typed/typed-consumer.ts';

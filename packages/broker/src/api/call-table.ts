@@ -151,6 +151,7 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   AwaitReplies: harmless(onTopic('read'), { work: 'requests' }),
   AwaitRepliesStream: harmless(onTopic('read'), { work: 'requests' }),
   SetState: action(onTopic('resolve')),
+  MergeStates: harmless(() => need(null, 'consume', 'resolve'), { work: 'requests' }),
   ListSubscriptionActions: harmless(onTopic('consume', 'resolve')),
 
   GetOverview: harmless(({ topic }) => (topic === '' ? [] : need(topic, 'consume', 'resolve'))),

@@ -4,7 +4,6 @@ import type { ClientClock } from '../contracts/ports.ts';
 import { isError } from '../contracts/reason.ts';
 import { describeIssues, readValue } from '../typed/json-value.ts';
 import type { SchemaResult } from '../typed/standard-schema.ts';
-import { StateWarnings } from '../typed/state/state-warnings.ts';
 import { StepState } from '../typed/state/step-state.ts';
 import { UnfitStates } from '../typed/state/unfit-states.ts';
 import type { TopicWarnings } from '../typed/value-warnings.ts';
@@ -30,7 +29,6 @@ export class MethodRunner {
   readonly #definition: CheckedDefinition;
   readonly #setup: EntitySetup;
   readonly #warnings: TopicWarnings;
-  readonly #stateWarnings = new StateWarnings({ namesUnknownFields: true });
   readonly #unfitStates = new UnfitStates();
   readonly #unknownStates: DeployWaits;
 
@@ -76,7 +74,7 @@ export class MethodRunner {
   #stateOf({ message, step }: EntityRequest): Eventually<MutableState> {
     const schema = this.#definition.state;
     const mutable = (value: unknown): MutableState =>
-      new MutableState(new StepState(step, schema, this.#stateWarnings, value), value);
+      new MutableState(new StepState(step, schema, value, true), value);
     if (step.sharedState.length === 0) return andThen(defaultState(schema), ({ value }) => mutable(value));
     const reading = orElse<SchemaResult<unknown>>(
       () => readValue(schema, step.sharedState, this.#warnings.states),

@@ -1,6 +1,6 @@
 import { writeValue } from '../typed/json-value.ts';
 import type { StepState } from '../typed/state/step-state.ts';
-import { andThen, type Eventually } from './eventually.ts';
+import type { Eventually } from './eventually.ts';
 
 /** A state that a handler can change in place. It is stored only if it was changed or assigned. */
 export class MutableState {
@@ -33,8 +33,8 @@ export class MutableState {
 
   /** Throws or rejects if the state does not fit its schema, or is too large. */
   store(): Eventually<void> {
-    if (this.#value === undefined || !this.#mayHaveChanged()) return;
-    return andThen<unknown, void>(this.#stored.set(this.#value), () => this.#stored.end());
+    if (this.#value === undefined) return;
+    return this.#mayHaveChanged() ? this.#stored.set(this.#value) : this.#stored.end();
   }
 
   #mayHaveChanged(): boolean {

@@ -19,7 +19,6 @@ import type { Identified } from '../contracts/record.ts';
 import { RejectMessage } from '../contracts/reject-message.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { SchemaResult, StandardSchema } from './standard-schema.ts';
-import { StateWarnings } from './state/state-warnings.ts';
 import { StepState } from './state/step-state.ts';
 import { UnfitStates } from './state/unfit-states.ts';
 import { JsonStep, type TypedStep } from './typed-step.ts';
@@ -61,7 +60,6 @@ export class TypedConsumer<Value> {
   readonly #stateSchema: StandardSchema;
   readonly #replySchema: StandardSchema;
   readonly #warnings: TopicWarnings | undefined;
-  readonly #stateWarnings = new StateWarnings();
   readonly #unfitStates = new UnfitStates();
 
   /** @hidden Use {@link TypedTopic.consumer} to create one. */
@@ -139,7 +137,7 @@ export class TypedConsumer<Value> {
     const run = (state: unknown, values: Result[]): unknown => {
       if (first.settled) return undefined;
       const task = messages.map((message, at) => stepMessage(message, accepted(values[at] as Result)));
-      const stepState = new StepState(step, this.#stateSchema, this.#stateWarnings, state);
+      const stepState = new StepState(step, this.#stateSchema, state);
       const typed = new JsonStep(step, this.#schema, stepState, this.#replySchema, this.#warnings);
       const result = handler(task, typed);
       return isPromise(result)
@@ -158,7 +156,6 @@ export class TypedConsumer<Value> {
     const state =
       stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored, this.#warnings?.states);
     if (!('then' in state)) return withState(state);
-    this.#stateWarnings.noteAsynchronousSchema();
     return Promise.resolve(state).then(withState, (error) => this.#unfitStates.threw(first, error));
   }
 

@@ -126,9 +126,9 @@ export class JsonStep implements TypedStep<unknown> {
   /** Ends the step. The result is a promise if asynchronous schemas still have to agree. */
   end(): Promise<unknown> | undefined {
     this.#step.end();
-    if (this.#checks.length > 0) return Promise.all(this.#checks).then(() => this.#state.end());
-    this.#state.end();
-    return undefined;
+    const defaults = this.#state.end();
+    if (defaults !== undefined) this.#checks.push(defaults);
+    return this.#checks.length > 0 ? Promise.all(this.#checks) : undefined;
   }
 
   /** The schema sees no entry of the message's field `timers`, which might be the program's own. */

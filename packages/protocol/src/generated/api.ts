@@ -403,6 +403,16 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly SetState: MethodDefinition<SetStateRequest, SetStateResponse>;
   /**
+   * Applies a client's change to a stored JSON state, so that the fields which its type does not
+   * know stay. Any node answers, from the request alone. A client needs it only if its type writes
+   * the stored state with other bytes. It then repeats these steps: 1. Make this call. If the
+   * result has a `problem`, fail with it. 2. Read the result's `state` with the type. The verdict
+   * is true if that gives the same value as the client's own `state` does, and false if it gives
+   * another value or an error. 3. If the verdict is true and the result is `last`, store that
+   * state. Otherwise add the verdict to `verdicts`.
+   */
+  readonly MergeStates: MethodDefinition<MergeStatesRequest, MergeStatesResponse>;
+  /**
    * Stores a message under an id, and waits for the reply of its step. Once the message is stored,
    * the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
    * its deadline, whichever comes first. Errors as OrderedProduce, and these, which store nothing.
@@ -425,7 +435,7 @@ export interface SubscriptionsService extends ServiceDefinition {
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'DeclareSubscription' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'Call' | 'AwaitReplies' | 'AwaitRepliesStream';
+export type SubscriptionsMethod = 'Consume' | 'DeclareSubscription' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'MergeStates' | 'Call' | 'AwaitReplies' | 'AwaitRepliesStream';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -449,6 +459,7 @@ export const subscriptionsService: SubscriptionsService = {
   GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
   ListStates: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListStates'),
   SetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'SetState'),
+  MergeStates: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'MergeStates'),
   Call: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'Call'),
   AwaitReplies: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'AwaitReplies'),
   AwaitRepliesStream: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'AwaitRepliesStream'),
@@ -823,6 +834,7 @@ export interface SmallCalls {
   readonly GetState: [GetStateRequest, GetStateResponse];
   readonly ListStates: [ListStatesRequest, ListStatesResponse];
   readonly SetState: [SetStateRequest, SetStateResponse];
+  readonly MergeStates: [MergeStatesRequest, MergeStatesResponse];
   readonly Call: [CallRequest, CallResponse];
   readonly CreateIdentity: [CreateIdentityRequest, CreateIdentityResponse];
   readonly ListIdentities: [ListIdentitiesRequest, ListIdentitiesResponse];
@@ -3437,6 +3449,38 @@ export interface SetStateRequest {
 }
 
 export type SetStateResponse = Record<never, never>;
+
+export interface MergeStatesRequest {
+  /** At most 256, with 512 KiB of states together. */
+  readonly merges: readonly StateMerge[];
+}
+
+/**
+ * Each of the three states is JSON in UTF-8. `stored` and `state` have up to 64 KiB, and `read` has
+ * up to 256 KiB.
+ */
+export interface StateMerge {
+  readonly stored: Uint8Array;
+  /** The stored state as the client's type has read it, encoded before anything could change it. */
+  readonly read: Uint8Array;
+  /** The new state, as that type writes it. */
+  readonly state: Uint8Array;
+  /** For the earlier results of this merge, in order. */
+  readonly verdicts: readonly boolean[];
+}
+
+export interface MergeStatesResponse {
+  /** One for each merge, in order. */
+  readonly results: readonly MergedState[];
+}
+
+export interface MergedState {
+  readonly state: Uint8Array;
+  /** False: the state is only a trial, which shows whether the type reads a stored field. */
+  readonly last: boolean;
+  /** Why the states can't be merged, for people. It names the field's path. Empty: they can. */
+  readonly problem: string;
+}
 
 /** What an identity may use on each node; 0: no limit. Rates allow a burst of one second. */
 export interface IdentityLimits {

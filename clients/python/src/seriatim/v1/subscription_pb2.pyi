@@ -2806,3 +2806,95 @@ class SetStateResponse(google.protobuf.message.Message):
     ) -> None: ...
 
 global___SetStateResponse = SetStateResponse
+
+@typing.final
+class MergeStatesRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    MERGES_FIELD_NUMBER: builtins.int
+    @property
+    def merges(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___StateMerge]:
+        """At most 256, with 512 KiB of states together."""
+
+    def __init__(
+        self,
+        *,
+        merges: collections.abc.Iterable[global___StateMerge] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["merges", b"merges"]) -> None: ...
+
+global___MergeStatesRequest = MergeStatesRequest
+
+@typing.final
+class StateMerge(google.protobuf.message.Message):
+    """Each of the three states is JSON in UTF-8. `stored` and `state` have up to 64 KiB, and `read` has
+    up to 256 KiB.
+    """
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    STORED_FIELD_NUMBER: builtins.int
+    READ_FIELD_NUMBER: builtins.int
+    STATE_FIELD_NUMBER: builtins.int
+    VERDICTS_FIELD_NUMBER: builtins.int
+    stored: builtins.bytes
+    read: builtins.bytes
+    """The stored state as the client's type has read it, encoded before anything could change it."""
+    state: builtins.bytes
+    """The new state, as that type writes it."""
+    @property
+    def verdicts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.bool]:
+        """For the earlier results of this merge, in order."""
+
+    def __init__(
+        self,
+        *,
+        stored: builtins.bytes = ...,
+        read: builtins.bytes = ...,
+        state: builtins.bytes = ...,
+        verdicts: collections.abc.Iterable[builtins.bool] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["read", b"read", "state", b"state", "stored", b"stored", "verdicts", b"verdicts"]) -> None: ...
+
+global___StateMerge = StateMerge
+
+@typing.final
+class MergeStatesResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    RESULTS_FIELD_NUMBER: builtins.int
+    @property
+    def results(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___MergedState]:
+        """One for each merge, in order."""
+
+    def __init__(
+        self,
+        *,
+        results: collections.abc.Iterable[global___MergedState] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["results", b"results"]) -> None: ...
+
+global___MergeStatesResponse = MergeStatesResponse
+
+@typing.final
+class MergedState(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    STATE_FIELD_NUMBER: builtins.int
+    LAST_FIELD_NUMBER: builtins.int
+    PROBLEM_FIELD_NUMBER: builtins.int
+    state: builtins.bytes
+    last: builtins.bool
+    """False: the state is only a trial, which shows whether the type reads a stored field."""
+    problem: builtins.str
+    """Why the states can't be merged, for people. It names the field's path. Empty: they can."""
+    def __init__(
+        self,
+        *,
+        state: builtins.bytes = ...,
+        last: builtins.bool = ...,
+        problem: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["last", b"last", "problem", b"problem", "state", b"state"]) -> None: ...
+
+global___MergedState = MergedState

@@ -134,6 +134,11 @@ class SubscriptionsStub(object):
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.FromString,
                 )
+        self.MergeStates = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/MergeStates',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.MergeStatesRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.MergeStatesResponse.FromString,
+                )
         self.Call = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/Call',
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.CallRequest.SerializeToString,
@@ -366,6 +371,20 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def MergeStates(self, request, context):
+        """Applies a client's change to a stored JSON state, so that the fields which its type does not
+        know stay. Any node answers, from the request alone. A client needs it only if its type writes
+        the stored state with other bytes. It then repeats these steps:
+        1. Make this call. If the result has a `problem`, fail with it.
+        2. Read the result's `state` with the type. The verdict is true if that gives the same value as
+        the client's own `state` does, and false if it gives another value or an error.
+        3. If the verdict is true and the result is `last`, store that state. Otherwise add the verdict
+        to `verdicts`.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def Call(self, request, context):
         """Stores a message under an id, and waits for the reply of its step. Once the message is stored,
         the call ends with OK, and `answer` says why there is no reply. It waits until `timeout_ms` or
@@ -497,6 +516,11 @@ def add_SubscriptionsServicer_to_server(servicer, server):
                     servicer.SetState,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.SerializeToString,
+            ),
+            'MergeStates': grpc.unary_unary_rpc_method_handler(
+                    servicer.MergeStates,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.MergeStatesRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.MergeStatesResponse.SerializeToString,
             ),
             'Call': grpc.unary_unary_rpc_method_handler(
                     servicer.Call,
@@ -880,6 +904,23 @@ class Subscriptions(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/SetState',
             seriatim_dot_v1_dot_subscription__pb2.SetStateRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.SetStateResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def MergeStates(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/MergeStates',
+            seriatim_dot_v1_dot_subscription__pb2.MergeStatesRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.MergeStatesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

@@ -232,6 +232,20 @@ class SubscriptionsStub:
     ResolveGroup.
     """
 
+    MergeStates: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.MergeStatesRequest,
+        seriatim.v1.subscription_pb2.MergeStatesResponse,
+    ]
+    """Applies a client's change to a stored JSON state, so that the fields which its type does not
+    know stay. Any node answers, from the request alone. A client needs it only if its type writes
+    the stored state with other bytes. It then repeats these steps:
+    1. Make this call. If the result has a `problem`, fail with it.
+    2. Read the result's `state` with the type. The verdict is true if that gives the same value as
+       the client's own `state` does, and false if it gives another value or an error.
+    3. If the verdict is true and the result is `last`, store that state. Otherwise add the verdict
+       to `verdicts`.
+    """
+
     Call: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.subscription_pb2.CallRequest,
         seriatim.v1.subscription_pb2.CallResponse,
@@ -473,6 +487,20 @@ class SubscriptionsAsyncStub:
     """Corrects the state of a group, and records that as an action. A step that began with the old
     state has no effect, and runs again. A parked group stays parked. Errors as GetState and
     ResolveGroup.
+    """
+
+    MergeStates: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.MergeStatesRequest,
+        seriatim.v1.subscription_pb2.MergeStatesResponse,
+    ]
+    """Applies a client's change to a stored JSON state, so that the fields which its type does not
+    know stay. Any node answers, from the request alone. A client needs it only if its type writes
+    the stored state with other bytes. It then repeats these steps:
+    1. Make this call. If the result has a `problem`, fail with it.
+    2. Read the result's `state` with the type. The verdict is true if that gives the same value as
+       the client's own `state` does, and false if it gives another value or an error.
+    3. If the verdict is true and the result is `last`, store that state. Otherwise add the verdict
+       to `verdicts`.
     """
 
     Call: grpc.aio.UnaryUnaryMultiCallable[
@@ -756,6 +784,22 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         """Corrects the state of a group, and records that as an action. A step that began with the old
         state has no effect, and runs again. A parked group stays parked. Errors as GetState and
         ResolveGroup.
+        """
+
+    @abc.abstractmethod
+    def MergeStates(
+        self,
+        request: seriatim.v1.subscription_pb2.MergeStatesRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.subscription_pb2.MergeStatesResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.MergeStatesResponse]]:
+        """Applies a client's change to a stored JSON state, so that the fields which its type does not
+        know stay. Any node answers, from the request alone. A client needs it only if its type writes
+        the stored state with other bytes. It then repeats these steps:
+        1. Make this call. If the result has a `problem`, fail with it.
+        2. Read the result's `state` with the type. The verdict is true if that gives the same value as
+           the client's own `state` does, and false if it gives another value or an error.
+        3. If the verdict is true and the result is `last`, store that state. Otherwise add the verdict
+           to `verdicts`.
         """
 
     @abc.abstractmethod

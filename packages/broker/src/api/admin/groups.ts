@@ -9,6 +9,7 @@ import {
   RefusalError,
   STATE_BYTES_MAX,
 } from '@seriatim/protocol';
+import { mergeStates } from '@seriatim/work';
 import type { PartitionView } from '../../contracts/cluster.ts';
 import {
   type GroupAction,
@@ -45,7 +46,8 @@ export type GroupCall =
   | 'ResolveGroup'
   | 'DiscardSends'
   | 'GetState'
-  | 'SetState';
+  | 'SetState'
+  | 'MergeStates';
 
 /**
  * The leader of the group's partition answers these calls. Messages without a group form one
@@ -90,6 +92,8 @@ export const GROUP_HANDLERS: Handlers<GroupCall> = {
     await actOnGroup(context, request, action, deadline);
     return {};
   },
+
+  MergeStates: async (_context, request) => mergeStates(request),
 
   async ResolveGroup(context, request, deadline) {
     const action = { ...resolutionOf(context.limits, request), headSequence: request.headSequence };

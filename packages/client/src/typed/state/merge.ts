@@ -1,145 +1,111 @@
 /**
- * Chooses the JSON of a new state. The schema reads these texts, until one is good:
+ * The one merge of states, for all clients: the new state keeps each stored piece that does not
+ * change how the type reads it.
  *
- * 1. The handler's value. All others must read like it, apart from untouched values.
- * 2. That value with all untouched pieces. This nearly always ends the merge.
- * 3. That value without the unknown fields, to tell their effect from that of the other pieces.
- * 4. That value with the pieces that lie at no conflict.
+ * 1. `origins.ts` links the state as the type has read it to the stored JSON.
+ * 2. `matches.ts` finds its records again in the new state.
+ * 3. `draft.ts` writes the new state with a choice of stored pieces.
+ * 4. This file makes that choice. Only the type knows whether it reads a field that it does not
+ *    write, such as an old name. So the type reads each candidate. Mostly the first one is good.
  */
-import { Buffer } from 'node:buffer';
-import { STATE_BYTES_MAX } from '@seriatim/protocol';
-import { fitting } from '../json-value.ts';
-import type { SchemaResult } from '../standard-schema.ts';
-import { type Conflict, conflictsOf, conflictsOfIssues, fieldsToDrop, valuesToDrop } from './conflicts.ts';
-import type { Draft, Piece } from './draft.ts';
-import { isSameOutput } from './shows.ts';
-import { snapshotOf } from './snapshot.ts';
+import { SeriatimError } from '../../contracts/error.ts';
+import { Draft, type Piece } from './draft.ts';
+import type { JsonTree } from './json-tree.ts';
+import type { Reading } from './origins.ts';
 
-/** A new state that fits the schema. */
-export interface Merged {
+/** A merge that would need more fails. */
+export const TRIALS_MAX = 128;
+/** More converted values than these, as in a large map, are tried together. */
+const SINGLE_VALUES_MAX = 32;
+
+/** A text that the type must read. */
+export interface Trial {
   readonly json: string;
-  readonly output: unknown;
-  readonly kept: ReadonlySet<Piece>;
-  /** The pieces that it lacks only because of the size limit. */
-  readonly tooLarge?: ReadonlySet<Piece>;
-  /** The handler's value, if there were further pieces to keep. */
-  readonly meant?: Merged;
-}
-
-/** Yields each text that the schema must read, and gets the result or the schema's exception. */
-export type Merge<Result = Merged> = Generator<string, Result, SchemaResult<unknown>>;
-
-/** A text that the schema has read. Without a result, the schema has thrown. */
-interface Attempt {
-  readonly json: string;
-  readonly kept: ReadonlySet<Piece>;
-  readonly result: SchemaResult<unknown> | undefined;
+  /** It is the result, if the type reads it without a difference. */
+  readonly isLast: boolean;
+  /** It is the step's own value, without any piece. */
+  readonly isBare?: boolean;
 }
 
 /**
- * `plain` is the JSON of the handler's value alone. `draft` is null if there is nothing to keep.
- * It yields at least one text, or throws INVALID_MESSAGE because the value does not fit.
+ * Each trial gets the number of values that the type reads differently than the step gave them, or
+ * infinity if the text is no good. Only a schema whose output is not its input has other counts
+ * than 0 and infinity.
  */
-export function* merge(plain: SchemaResult<string>, draft: Draft | null): Merge {
-  const meant = yield* handlersValue(plain, draft);
-  if (draft === null || Buffer.byteLength(meant.json) > STATE_BYTES_MAX) return meant;
-  const optional = draft.pieces.filter((one) => !meant.kept.has(one));
-  if (optional.length === 0) return meant;
-  const tooLarge = beyondLimit(draft, meant, optional);
-  const pieces = optional.filter((one) => !tooLarge.has(one));
-  return { ...(pieces.length === 0 ? meant : yield* withPieces(draft, meant, pieces)), tooLarge, meant };
-}
+export type Merge<Result = string> = Generator<Trial, Result, number>;
 
 /**
- * The handler's value. If that does not fit, stored values replace the untouched output that is no
- * valid input. A misfit in a part that the handler has changed is never forgiven.
+ * Gives the JSON to store. `now` follows the last of the `readings`. Without `keepsValues`, only
+ * unknown fields stay. Throws INVALID_MESSAGE, with a path, if a stored field would be lost.
  */
-function* handlersValue(plain: SchemaResult<string>, draft: Draft | null): Merge {
-  const kept = new Set<Piece>(plain.issues === undefined ? [] : draft?.retyped);
-  let json = (kept.size > 0 ? draft?.write(kept) : undefined) ?? fitting(plain, 'the state');
-  let result = yield json;
-  if (result.issues !== undefined && draft !== null) {
-    const sizeBefore = kept.size;
-    for (const piece of draft.retyped) kept.add(piece);
-    for (const { path } of conflictsOfIssues(result.issues)) {
-      const piece = draft.placesOn(path).findLast((place) => place.replacement)?.replacement;
-      if (piece !== undefined) kept.add(piece);
-    }
-    if (kept.size > sizeBefore) {
-      json = draft.write(kept) ?? json;
-      result = yield json;
-    }
+export function* mergeState(readings: readonly Reading[], now: JsonTree, keepsValues = true): Merge {
+  const draft = new Draft(readings, now, keepsValues);
+  const whole = draft.write(() => true);
+  const { pieces } = draft;
+  if (pieces.length === 0 && now.json !== undefined) return now.json;
+
+  // The stored version 1 and the stored amount in euros read well together, but the step has given
+  // version 2. So each converted value is tried without the others.
+  const values = pieces.filter(({ type }) => type === 'value' || type === 'number');
+  if (values.length === 0 && whole !== undefined && (yield { json: whole, isLast: true }) === 0) return whole;
+
+  const differences =
+    now.json === undefined ? Infinity : yield { json: now.json, isLast: false, isBare: true };
+  if (differences === Infinity) {
+    // The schema does not accept its own output, so the step can only pass that back unchanged.
+    for (const json of new Set([whole, draft.write(() => true, true)]))
+      if (json !== undefined && (yield { json, isLast: true }) === 0) return json;
+    throw refusal(draft, 'it does not read the new state as the step gave it');
   }
-  return { json, output: fitting(result, 'the state'), kept };
+
+  const choice = new Choice(draft, now.json as string, differences);
+  for (const group of values.length > SINGLE_VALUES_MAX ? [values] : values.map((value) => [value]))
+    yield* choice.tryAdding(group, false);
+  yield* choice.addHarmless(
+    pieces.filter(({ type }) => type === 'field' || type === 'spelling'),
+    true,
+  );
+  return choice.json;
 }
 
-/** The largest pieces, as many as must go. */
-function beyondLimit(draft: Draft, meant: Merged, pieces: readonly Piece[]): Set<Piece> {
-  const excessWithout = (dropped: ReadonlySet<Piece>): number => {
-    const kept = new Set([...meant.kept, ...pieces.filter((one) => !dropped.has(one))]);
-    return Buffer.byteLength(draft.write(kept) ?? '') - STATE_BYTES_MAX;
-  };
-  const dropped = new Set<Piece>();
-  const bytesOf = ({ name, stored }: Piece): number =>
-    Buffer.byteLength(JSON.stringify(name)) + Buffer.byteLength(stored.json) + ':,'.length;
-  const bytesMax = pieces.reduce((sum, one) => sum + bytesOf(one), Buffer.byteLength(meant.json));
-  if (bytesMax <= STATE_BYTES_MAX) return dropped;
-  let excess = excessWithout(dropped);
-  if (excess <= 0) return dropped;
-  const bySize = pieces.map((piece) => ({ piece, bytes: bytesOf(piece) })).sort((a, b) => b.bytes - a.bytes);
-  for (const { piece, bytes } of bySize) {
-    if (excess <= 0) break;
-    dropped.add(piece);
-    // The handler's value takes the place of any other piece, so that one might save nothing.
-    excess = piece.type === 'unknown' || bytes < excess ? excess - bytes : excessWithout(dropped);
+/** The pieces that have proved harmless. */
+class Choice {
+  json: string;
+  readonly #draft: Draft;
+  #kept: ReadonlySet<Piece> = new Set();
+  #differences: number;
+  /** The merge needs three trials besides these. */
+  #trials = 3;
+
+  constructor(draft: Draft, bare: string, differences: number) {
+    this.#draft = draft;
+    this.json = bare;
+    this.#differences = differences;
   }
-  return excessWithout(dropped) <= 0 ? dropped : new Set(pieces);
-}
 
-function* withPieces(draft: Draft, meant: Merged, pieces: readonly Piece[]): Merge {
-  const all = yield* attempt(draft, meant, pieces);
-  const whole = mergedOf(all);
-  if (whole !== undefined && isSameOutput(whole.output, meant.output)) return whole;
+  /** Halves the pieces until it has found each one that the type reads. */
+  *addHarmless(pieces: readonly Piece[], areLast: boolean): Merge<void> {
+    if (pieces.length === 0 || (yield* this.tryAdding(pieces, areLast)) || pieces.length === 1) return;
+    const half = pieces.length >> 1;
+    yield* this.addHarmless(pieces.slice(0, half), false);
+    yield* this.addHarmless(pieces.slice(half), areLast);
+  }
 
-  const fields = new Set(pieces.filter(({ type }) => type === 'unknown'));
-  const values = new Set(pieces.filter(({ type }) => type !== 'unknown'));
-  // Without values, this repeats the first text, and so shows where the schema is random.
-  const known = fields.size === 0 && whole ? all : yield* attempt(draft, meant, [...values]);
-  const knownState = mergedOf(known);
-  const outputs = { meant: snapshotOf(meant.output), known: snapshotOf((knownState ?? meant).output) };
-  const conflictsIn = ({ result }: Attempt, ignoresKnown = false): Conflict[] => {
-    if (result === undefined) return [];
-    if (result.issues !== undefined) return conflictsOfIssues(result.issues);
-    return conflictsOf(draft, { ...outputs, found: snapshotOf(result.value) }, ignoresKnown);
-  };
-  if (whole !== undefined && conflictsIn(all).length === 0) return whole;
-
-  const badValues = known.result === undefined ? values : valuesToDrop(draft, conflictsIn(known), values);
-  const badFields = fieldsToDrop(draft, knownState === undefined ? [] : conflictsIn(all, true), fields);
-  const rest = pieces.filter((one) => !badValues.has(one) && !badFields.has(one));
-  if (rest.length === 0 && all.result !== undefined) return meant;
-  const last = yield* attempt(draft, meant, rest);
-  const reduced = mergedOf(last);
-  if (reduced !== undefined && conflictsIn(last).length === 0) return reduced;
-  // The outage of something that the schema asks must fail the step, and not remove fields.
-  if (last.result === undefined) yield meant.json;
-  return badValues.size === 0 ? (knownState ?? meant) : meant;
-}
-
-function* attempt(draft: Draft, meant: Merged, pieces: readonly Piece[]): Merge<Attempt> {
-  const kept = new Set([...meant.kept, ...pieces]);
-  const json = draft.write(kept);
-  if (json === undefined || Buffer.byteLength(json) > STATE_BYTES_MAX)
-    return { json: '', kept, result: { issues: [{ message: "it can't be stored" }] } };
-  try {
-    return { json, kept, result: yield json };
-  } catch {
-    return { json, kept, result: undefined };
+  *tryAdding(pieces: readonly Piece[], isLast: boolean): Merge<boolean> {
+    if (++this.#trials > TRIALS_MAX) throw refusal(this.#draft, 'it converts too many fields');
+    const kept = new Set([...this.#kept, ...pieces]);
+    const json = this.#draft.write((piece) => kept.has(piece)) as string;
+    const differences = yield { json, isLast };
+    // A computed number is stored as it is given, unless the type would compute it once more.
+    const mustHelp = pieces.every(({ type }) => type === 'number');
+    if (differences > this.#differences - (mustHelp ? 1 : 0)) return false;
+    [this.json, this.#kept, this.#differences] = [json, kept, differences];
+    return true;
   }
 }
 
-function mergedOf({ json, kept, result }: Attempt): Merged | undefined {
-  return result === undefined || result.issues !== undefined
-    ? undefined
-    : { json, kept, output: result.value };
+function refusal({ hiddenPath }: Draft, cause: string): SeriatimError {
+  const field = hiddenPath === '' ? 'value' : `field ${hiddenPath}`;
+  const problem = `the stored ${field} would be lost: the state's type does not keep it, and ${cause}`;
+  return new SeriatimError('INVALID_MESSAGE', `${problem}; replace the state to store exactly the new one`);
 }

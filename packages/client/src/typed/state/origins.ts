@@ -1,121 +1,153 @@
-import { isRounded } from '../rounded-numbers.ts';
-import type { Snapshot } from './snapshot.ts';
-import type { StoredJson } from './stored-json.ts';
+import { type JsonTree, placesBy } from './json-tree.ts';
 
-/** A value of the schema's output, with the stored value that the schema has made it from. */
-export interface Origin {
-  readonly read: Snapshot;
-  /** Undefined: the schema has added the value, or its source is uncertain. */
-  readonly stored: StoredJson | undefined;
-  /** By the keys of `read.parts`. */
-  readonly parts: ReadonlyMap<string, Origin>;
-}
-
-type Tree = Snapshot | StoredJson;
-const NO_PARTS: ReadonlyMap<string, Origin> = new Map();
-
-/** Links each value of the schema's output to its stored value. */
-export function originOf(read: Snapshot, stored: StoredJson | undefined): Origin {
-  if (read.parts.size === 0) return { read, stored, parts: NO_PARTS };
-  const storedParts = stored === undefined ? undefined : storedPartsOf(read, stored);
-  const parts = new Map<string, Origin>();
-  for (const [key, part] of read.parts) parts.set(key, originOf(part, storedParts?.get(key)));
-  return { read, stored, parts };
-}
-
-/** The JSON of an object's field `id`. */
-export function idOf(value: Tree | undefined): string | undefined {
-  const id = value?.parts.get('id');
-  return id?.shape === 'leaf' && id.text !== 'null' ? id.text : undefined;
-}
-
-/** True for a number that the step has read without all of its stored digits. */
-export function isRoundedNumber({ read, stored }: Origin): boolean {
-  return typeof read.source === 'number' && stored?.text === read.text && isRounded(stored.json);
-}
-
-/** The items by their keys. A key that several items share gives undefined. */
-export function byUniqueKey<Item>(
-  items: Iterable<Item>,
-  keyOf: (item: Item) => string | undefined,
-): ReadonlyMap<string | undefined, Item | undefined> {
-  const found = new Map<string, Item | undefined>();
-  for (const item of items) {
-    const key = keyOf(item);
-    if (key !== undefined) found.set(key, found.has(key) ? undefined : item);
-  }
-  return found;
-}
-
-/** The stored fields of an object that the schema's output lacks. */
-export function unknownFieldsOf({ read, stored }: Origin): [string, StoredJson][] {
-  const fields: [string, StoredJson][] = [];
-  if (read.shape !== 'object' || stored?.shape !== 'object') return fields;
-  for (const field of stored.parts) if (!read.parts.has(field[0])) fields.push(field);
-  return fields;
+/** A stored state, and what a type has made of it. */
+export interface Reading {
+  readonly stored: JsonTree;
+  readonly read: JsonTree;
 }
 
 /**
- * A schema can sort or filter an array, or turn it into a Map. So elements are recognised by the
- * values that the schema has left alone.
+ * How a type has changed a stored value:
+ * - `spelling`: it writes the same value in another way, such as `3.0` for `3`.
+ * - `number`: it has computed another number, such as the next version.
+ * - `value`: anything else, such as its fallback for an unknown status.
  */
-function storedPartsOf(read: Snapshot, stored: StoredJson): ReadonlyMap<string, StoredJson | undefined> {
-  if (read.shape === 'object' && stored.shape === 'object') return stored.parts;
-  const hasSameSize = read.parts.size === stored.parts.size;
-  if (hasSameSize && hasStoredLeaves(read, stored)) return stored.parts;
+export type Conversion = 'spelling' | 'number' | 'value';
 
-  const elements = [...stored.parts.values()];
-  const readLeaves = Array.from(read.parts.values(), (one) => leavesOf(one));
-  const storedLeaves = elements.map((one) => leavesOf(one));
-  const unchanged = unchangedPaths(readLeaves, storedLeaves);
-  const hasIds = unchanged.has('/id') && byUniqueKey(read.parts.values(), idOf).size === read.parts.size;
-  const paths = hasIds ? new Set(['/id']) : unchanged;
-  const keyOf = (leaves: Leaves): string =>
-    `${leaves.flatMap(([path, text]) => (paths.has(path) ? [`${path}=${text}`] : [])).sort()}`;
-  const [readKeys, storedKeys] = [readLeaves.map(keyOf), storedLeaves.map(keyOf)];
-  const isInPlace = hasSameSize && readKeys.every((key, at) => key === storedKeys[at]);
-  const readIndexes = byUniqueKey(readKeys.keys(), (at) => readKeys[at]);
-  const storedIndexes = byUniqueKey(storedKeys.keys(), (at) => storedKeys[at]);
-  const elementAt = (at: number): StoredJson | undefined => {
-    if (isInPlace) return elements[at];
-    const key = readKeys[at];
-    return readIndexes.get(key) === at ? elements[storedIndexes.get(key) ?? -1] : undefined;
-  };
-  return new Map(Array.from(read.parts.keys(), (key, at) => [key, elementAt(at)]));
+/** What a stored value has, and the type's reading of it has not. */
+export interface Hidden {
+  /** The first such field, from the state's root. */
+  readonly path: string;
+  /** True if the type has converted a number in it. */
+  readonly hasNumber: boolean;
 }
 
-function hasStoredLeaves(read: Snapshot, stored: StoredJson | undefined): boolean {
-  if (read.shape !== stored?.shape || read.text !== stored.text) return false;
-  for (const [key, part] of read.parts) if (!hasStoredLeaves(part, stored.parts.get(key))) return false;
+/** Links each part of a state that a type has read to the stored part that it comes from. */
+export class Origins {
+  /** It leaves out the insides of a part whose text is the stored one. */
+  readonly #stored = new Map<JsonTree, JsonTree>();
+  readonly #hidden = new Map<JsonTree, Hidden>();
+
+  constructor(readings: readonly Reading[]) {
+    for (const { read, stored } of readings) this.#link(read, stored, '');
+  }
+
+  /** Undefined: the type has added the part, or it is exactly as it is stored. */
+  storedOf(read: JsonTree): JsonTree | undefined {
+    return this.#stored.get(read);
+  }
+
+  /** What is lost unless the new state is linked to this part. */
+  hiddenIn(read: JsonTree): Hidden | undefined {
+    return this.#hidden.get(read);
+  }
+
+  /** The objects and arrays that hide something. */
+  hiding(): JsonTree[] {
+    return [...this.#hidden.keys()].filter(({ shape }) => shape !== 'leaf');
+  }
+
+  #link(read: JsonTree, stored: JsonTree, path: string): Hidden | undefined {
+    this.#stored.set(read, stored);
+    if (read.json === stored.json) return undefined;
+    const found: Hidden[] = [];
+    if (read.shape === 'leaf' || read.shape !== stored.shape) {
+      const conversion = conversionOf(stored, read);
+      if (conversion !== 'spelling') found.push({ path, hasNumber: conversion === 'number' });
+    }
+    if (read.shape !== 'leaf' && stored.shape !== 'leaf') {
+      const hasNames = read.shape === 'object' && stored.shape === 'object';
+      const links = hasNames ? linkFields(read, stored) : linkElements(read, stored);
+      for (const [key, part] of stored.parts) {
+        const own = links.get(part);
+        const inner = stored.shape === 'array' ? `${path}[${key}]` : `${path}${path && '.'}${key}`;
+        const hidden = own === undefined ? { path: inner, hasNumber: false } : this.#link(own, part, inner);
+        if (hidden !== undefined) found.push(hidden);
+      }
+    }
+    if (found[0] !== undefined)
+      this.#hidden.set(read, { path: found[0].path, hasNumber: found.some((one) => one.hasNumber) });
+    return this.#hidden.get(read);
+  }
+}
+
+const NUMBER = /^"?(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)"?$/;
+const INSTANT = /^"\d{4}-\d\d-\d\dT.*"$/;
+/** What a type without null has in its place. */
+const EMPTY = new Set(['null', '0', '0.0', 'false', '""', '[]', '{}']);
+
+/** It decides only which trials the merge makes. The type's own reading has the last word. */
+export function conversionOf({ json: stored = '' }: JsonTree, { json: read = '' }: JsonTree): Conversion {
+  if ((stored === 'null' || read === 'null') && EMPTY.has(stored) && EMPTY.has(read)) return 'spelling';
+  const [storedNumber, readNumber] = [stored, read].map((json) => NUMBER.exec(json)?.[1]);
+  if (storedNumber !== undefined && readNumber !== undefined)
+    return Number(storedNumber) === Number(readNumber) ? 'spelling' : 'number';
+  if (stored[0] !== '"' || read[0] !== '"') return 'value';
+  const [storedText, readText] = [JSON.parse(stored) as string, JSON.parse(read) as string];
+  const isSameInstant = INSTANT.test(stored) && Date.parse(storedText) === Date.parse(readText);
+  return storedText === readText || isSameInstant ? 'spelling' : 'value';
+}
+
+/** The read part for each stored part. */
+type Links = Map<JsonTree, JsonTree>;
+
+/** Go ignores the case of a name, and other types change that of a map's keys. */
+function linkFields(read: JsonTree, stored: JsonTree): Links {
+  const added = new Map<string, JsonTree>();
+  for (const [key, part] of read.parts) if (!stored.parts.has(key)) added.set(key.toLowerCase(), part);
+  const links: Links = new Map();
+  for (const [key, part] of stored.parts) {
+    const own = read.parts.get(key) ?? added.get(key.toLowerCase());
+    if (own !== undefined) links.set(part, own);
+  }
+  return links;
+}
+
+/** A type can sort or filter a list. So the values that it leaves alone identify the elements. */
+function linkElements(readList: JsonTree, storedList: JsonTree): Links {
+  const [read, stored] = [[...readList.parts.values()], [...storedList.parts.values()]];
+  const hasAll = read.length === stored.length;
+  if (hasAll && read.every((part, at) => agrees(part, stored[at])))
+    return new Map(stored.map((part, at) => [part, read[at] as JsonTree]));
+
+  const [readLeaves, storedLeaves] = [read.map((one) => leavesOf(one)), stored.map((one) => leavesOf(one))];
+  const unchanged = unchangedPaths(readLeaves.flat(), storedLeaves.flat());
+  const keyOf = (leaves: Leaf[]): string => `${leaves.filter(([path]) => unchanged.has(path)).sort()}`;
+  const places = placesBy(unchanged.size > 0 ? storedLeaves : [], keyOf);
+  const links: Links = new Map();
+  const others: JsonTree[] = [];
+  for (const [at, part] of read.entries()) {
+    const own = stored[places.get(keyOf(readLeaves[at] ?? []))?.shift() ?? -1];
+    if (own === undefined) others.push(part);
+    else links.set(own, part);
+  }
+  const unlinked = hasAll ? stored.filter((part) => !links.has(part)) : [];
+  for (const [at, part] of unlinked.entries()) links.set(part, others[at] as JsonTree);
+  return links;
+}
+
+/** True unless both have a value at the same place, and these differ. */
+function agrees(read: JsonTree, stored: JsonTree | undefined): boolean {
+  if (stored === undefined || read.json === stored.json) return true;
+  if (read.shape !== stored.shape || read.text !== stored.text) return false;
+  for (const [key, part] of read.parts) if (!agrees(part, stored.parts.get(key))) return false;
   return true;
 }
 
-type Leaves = [path: string, text: string][];
-/** Deeper values don't help to recognise an element. The limit keeps the work linear. */
+type Leaf = [path: string, text: string];
+/** Deeper values don't help to identify an element. The limit keeps the work linear. */
 const LEAF_DEPTH_MAX = 4;
 
-function leavesOf(value: Tree, path = '', depth = 0, leaves: Leaves = []): Leaves {
-  if (value.shape === 'leaf') leaves.push([path, value.text]);
-  if (depth < LEAF_DEPTH_MAX)
-    for (const [key, part] of value.parts) leavesOf(part, `${path}/${key}`, depth + 1, leaves);
-  return leaves;
+function leavesOf(tree: JsonTree, path = '', depth = 0): Leaf[] {
+  if (tree.shape === 'leaf') return [[path, tree.text]];
+  if (depth === LEAF_DEPTH_MAX) return [];
+  return [...tree.parts].flatMap(([key, part]) => leavesOf(part, `${path}/${key}`, depth + 1));
 }
 
-/** The paths at which the output has the stored values, apart from those of filtered elements. */
-function unchangedPaths(read: readonly Leaves[], stored: readonly Leaves[]): Set<string> {
-  const counts = new Map<string, number>();
-  const count = (leaf: Leaves[number], change: number): number => {
-    const key = leaf.join('=');
-    const total = (counts.get(key) ?? 0) + change;
-    counts.set(key, total);
-    return total;
-  };
-  const storedLeaves = stored.flat();
-  for (const leaf of storedLeaves) count(leaf, 1);
-  const leaves = read.flat();
-  const paths = new Set(leaves.map(([path]) => path));
-  for (const leaf of leaves) if (count(leaf, -1) < 0) paths.delete(leaf[0]);
-  if (read.length === stored.length)
-    for (const leaf of storedLeaves) if (count(leaf, 0) > 0) paths.delete(leaf[0]);
+/** The paths at which each read value is a stored one. */
+function unchangedPaths(read: readonly Leaf[], stored: readonly Leaf[]): Set<string> {
+  const places = placesBy(stored, String);
+  const paths = new Set(read.map(([path]) => path));
+  for (const leaf of read) if (places.get(`${leaf}`)?.pop() === undefined) paths.delete(leaf[0]);
   return paths;
 }

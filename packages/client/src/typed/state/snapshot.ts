@@ -1,148 +1,81 @@
-import { inspect } from 'node:util';
-import { isBoxedPrimitive, isMap, isSet } from 'node:util/types';
+import { isMap, isSet } from 'node:util/types';
 import { STATE_BYTES_MAX } from '@seriatim/protocol';
-import { hasToJson, isInstance, lossOf, writeValue } from '../json-value.ts';
+import { writeValue } from '../json-value.ts';
+import { DEPTH_MAX, type JsonTree, NO_PARTS, parseTree } from './json-tree.ts';
 
-/** Whether a value has fields, elements, or neither. */
-export type Shape = 'object' | 'array' | 'leaf';
-
-/** A deeper value counts as one leaf, so that no walk overflows the stack. */
-export const DEPTH_MAX = 200;
 /** No state has more values. A schema's output can, if it refers to the program's own objects. */
 const VALUES_MAX = STATE_BYTES_MAX;
 
-const IN_FULL = { depth: null, maxArrayLength: null, maxStringLength: null, customInspect: false };
-const NO_PARTS: ReadonlyMap<string, Snapshot> = new Map();
-const NO_KEYS: ReadonlySet<string> = new Set();
+let opaqueValues = 0;
 
-/** What a value contained at one moment. Later changes of the value don't reach it. */
-export interface Snapshot {
-  /** The value itself. */
-  readonly source: unknown;
-  /** A Map counts as an object, and a Set as an array. */
-  readonly shape: Shape;
-  /** The fields by name, or the elements by index. */
-  readonly parts: ReadonlyMap<string, Snapshot>;
-  /** The fields that JSON leaves out, such as those that are `undefined`. */
-  readonly omitted: ReadonlySet<string>;
-  /** False if JSON can't represent the value itself, such as a Map or NaN. */
-  readonly isWritable: boolean;
-  /**
-   * For a writable leaf, its JSON. For an instance, what the getters of its class give: without
-   * them, a change of a private field would go unnoticed.
-   */
-  readonly text: string;
-  /** True for an object that may contain more than the snapshot shows. */
-  readonly isInstance: boolean;
-}
-
-/** Never throws. It sees a value as `JSON.stringify` does, and also sees what that would refuse. */
-export function snapshotOf(value: unknown): Snapshot {
-  return new Walk().take(value, '') ?? leaf(value, 'undefined', false);
-}
-
-/** True for equal values, whatever the order of their fields. */
-export function isEqual(a: Snapshot | undefined, b: Snapshot | undefined): boolean {
-  if (a === undefined || b === undefined) return a === b;
-  if (a.shape !== b.shape || a.text !== b.text || a.parts.size !== b.parts.size) return false;
-  for (const [key, part] of a.parts) if (!isEqual(part, b.parts.get(key))) return false;
-  return true;
-}
-
-/** A text that is the same for equal values. */
-export function contentOf({ shape, parts, text }: Snapshot): string {
-  if (shape === 'leaf') return text;
-  if (shape === 'array') return `[${Array.from(parts.values(), contentOf)}]`;
-  return `{${Array.from(parts, ([key, part]) => `${key.length}:${key}${contentOf(part)}`).sort()}}${text}`;
-}
+/** What a value contains at this moment. It never throws, and later changes don't reach it. */
+export const snapshotOf = (value: unknown): JsonTree => new Walk().take(value);
 
 class Walk {
   readonly #ancestors: object[] = [];
   #values = 0;
 
-  /** Gives null for a value that JSON leaves out. */
-  take(source: unknown, key: string): Snapshot | null {
-    if (++this.#values > VALUES_MAX) return unseen(source);
-    if (typeof source === 'string' || Number.isFinite(source))
-      return leaf(source, JSON.stringify(source), true);
-    try {
-      const value = hasToJson(source) ? source.toJSON(key) : source;
-      const isWritable = typeof value !== 'bigint' && lossOf(source, value) === null;
-      if (isSet(source)) return this.#container(source, [...source], false);
-      if (isMap(source) && [...source.keys()].every((one) => typeof one !== 'object'))
-        return this.#container(source, Object.fromEntries(source as Map<string, unknown>), false);
-      if (!isWritable) return leaf(source, inspect(source, IN_FULL), false);
-      if (hasParts(value)) return this.#container(source, value, true);
-      const json: string | undefined = JSON.stringify(value);
-      return json === undefined ? null : leaf(source, json, true);
-    } catch {
-      // A getter or a `toJSON` has thrown. It throws again if the value has to be written.
-      return unseen(source);
+  take(value: unknown): JsonTree {
+    if (++this.#values > VALUES_MAX) return opaque();
+    if (typeof value === 'string' || typeof value === 'boolean' || Number.isSafeInteger(value)) {
+      const json = JSON.stringify(value);
+      return { shape: 'leaf', json, text: json, parts: NO_PARTS };
     }
+    const depth = this.#ancestors.length;
+    if (typeof value === 'object' && value !== null && depth < DEPTH_MAX) {
+      if (this.#ancestors.includes(value)) return opaque();
+      if (isSet(value)) return this.#container(value, [...value]);
+      if (isMap(value) && [...value.keys()].every((key) => typeof key !== 'object'))
+        return this.#container(value, Object.fromEntries(value as Map<string, unknown>));
+      if (isPlain(value)) return this.#container(value, value);
+    }
+    const json = writeValue(value);
+    if (json.issues !== undefined) return opaque();
+    const tree = parseTree(json.value, depth);
+    return tree.shape === 'leaf' ? tree : Object.assign(tree, { source: value as object });
   }
 
-  #container(source: unknown, value: object, isWritable: boolean): Snapshot {
-    if (this.#ancestors.includes(source as object)) return unseen(source);
-    if (this.#ancestors.length >= DEPTH_MAX) {
-      const json = writeValue(source);
-      return json.issues === undefined ? leaf(source, json.value, true) : unseen(source);
-    }
-    const isArray = Array.isArray(value);
-    const parts = new Map<string, Snapshot>();
-    const omitted: string[] = [];
-    this.#ancestors.push(source as object);
+  #container(source: object, content: object): JsonTree {
+    const isArray = Array.isArray(content);
+    const isCollection = source !== content;
+    const parts = new Map<string, JsonTree>();
+    const omitted = new Set<string>();
+    let texts: string[] | undefined = isCollection ? undefined : [];
+    this.#ancestors.push(source);
     try {
-      for (const key of isArray ? Array.from(value.keys(), String) : Object.keys(value)) {
-        const part = this.take((value as Record<string, unknown>)[key], key);
-        if (part !== null) parts.set(key, part);
-        else if (isArray) parts.set(key, leaf(null, 'null', true));
-        else omitted.push(key);
+      for (const key of isArray ? Array.from(content.keys(), String) : Object.keys(content)) {
+        const value: unknown = Reflect.get(content, key);
+        if (value === undefined && !isArray) {
+          omitted.add(key);
+          continue;
+        }
+        const part = this.take(value);
+        parts.set(key, part);
+        if (part.json === undefined) texts = undefined;
+        texts?.push(isArray ? `${part.json}` : `${JSON.stringify(key)}:${part.json}`);
       }
+    } catch {
+      // A getter has thrown. It throws again if the value has to be written.
+      return opaque();
     } finally {
       this.#ancestors.pop();
     }
-    const isOfClass = isInstance(value);
-    return {
-      source,
-      shape: isArray ? 'array' : 'object',
-      parts,
-      omitted: omitted.length === 0 ? NO_KEYS : new Set(omitted),
-      isWritable,
-      text: isOfClass ? gettersOf(value) : '',
-      isInstance: isOfClass,
-    };
+    const json = texts && (isArray ? `[${texts}]` : `{${texts}}`);
+    return { shape: isArray ? 'array' : 'object', json, text: '', parts, source, omitted, isCollection };
   }
 }
 
-function leaf(source: unknown, text: string, isWritable: boolean): Snapshot {
-  const isOpaque = !isWritable && typeof source === 'object' && source !== null;
-  return { source, shape: 'leaf', parts: NO_PARTS, omitted: NO_KEYS, isWritable, text, isInstance: isOpaque };
-}
+/** A value that can't be written or compared. So it never counts as unchanged. */
+const opaque = (): JsonTree => ({
+  shape: 'leaf',
+  json: undefined,
+  text: `?${opaqueValues++}`,
+  parts: NO_PARTS,
+});
 
-const unseen = (source: unknown): Snapshot => leaf(source, '?', false);
-
-function hasParts(value: unknown): value is object {
-  if (typeof value !== 'object' || value === null || isBoxedPrimitive(value)) return false;
-  // Node 21 and newer can write a number of any size with `JSON.rawJSON`.
-  return (JSON as { isRawJSON?: (value: unknown) => boolean }).isRawJSON?.(value) !== true;
-}
-
-function gettersOf(instance: object): string {
-  let text = '';
-  let prototype = Object.getPrototypeOf(instance);
-  // The last prototype is that of Object.
-  for (; Object.getPrototypeOf(prototype) !== null; prototype = Object.getPrototypeOf(prototype)) {
-    for (const [name, { get }] of Object.entries(Object.getOwnPropertyDescriptors(prototype))) {
-      if (get !== undefined) text += `<${name} ${resultOf(get, instance)}>`;
-    }
-  }
-  return text;
-}
-
-function resultOf(get: () => unknown, instance: object): string {
-  try {
-    return inspect(get.call(instance), { ...IN_FULL, depth: 2 });
-  } catch {
-    return 'throws';
-  }
+/** True for arrays and plain objects, also those of another realm, unless they write themselves. */
+function isPlain(value: object): boolean {
+  if (typeof Reflect.get(value, 'toJSON') === 'function') return false;
+  const prototype: unknown = Object.getPrototypeOf(value);
+  return Array.isArray(value) || prototype === null || Object.getPrototypeOf(prototype) === null;
 }

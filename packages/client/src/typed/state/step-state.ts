@@ -1,11 +1,13 @@
 import type { OpenStep } from '../../consumer/steps/open-step.ts';
 import { invalidArgument } from '../../contracts/arguments.ts';
-import { jsonText, readValue, writeValue } from '../json-value.ts';
+import { fitting, jsonText, readValue, writeValue } from '../json-value.ts';
 import type { SchemaResult, StandardSchema } from '../standard-schema.ts';
-import type { Draft } from './draft.ts';
-import { type Merge, type Merged, merge } from './merge.ts';
-import { StateReadings } from './state-readings.ts';
-import type { StateWarnings } from './state-warnings.ts';
+import { droppedField } from './dropped-field.ts';
+import { isSame, type JsonTree, parseTree } from './json-tree.ts';
+import type { Reading } from './origins.ts';
+import { type Checked, checkedAlone, checkedMerge, type ReadBack } from './read-back.ts';
+import { showsStored } from './shows.ts';
+import { snapshotOf } from './snapshot.ts';
 
 /** The state as the step has it now. */
 type Current =
@@ -20,25 +22,31 @@ const NONE: Current = { type: 'none' };
 export class StepState {
   readonly #step: OpenStep;
   readonly #schema: StandardSchema;
-  readonly #warnings: StateWarnings;
+  readonly #takesOutput: boolean;
+  readonly #stored: Current;
   #current: Current;
   /** What `set` compares with: the state that the handler has read last, or else the stored one. */
   #base: Current;
-  #readings = new StateReadings();
+  /** The states that the step has read, before the handler could change them. Empty: no merge. */
+  #readings: Reading[] = [];
   /** The last state in `#readings`. It gets there on first use, which many steps never make. */
   #noted: Current = NONE;
+  /** The schema's output for the stored state, if it differs from that. */
+  #firstOutput: JsonTree | undefined;
   #wasRead = false;
-  /** Of the state that the step will store. */
-  #lastMerge: { readonly draft: Draft; readonly merged: Merged } | null = null;
 
-  /** `output` is what the schema has made of the step's stored state. */
-  constructor(step: OpenStep, schema: StandardSchema, warnings: StateWarnings, output: unknown) {
+  /**
+   * `output` is what the schema has made of the step's stored state. With `takesOutput`, the handler
+   * gives states in the form of the schema's output, as an entity does.
+   */
+  constructor(step: OpenStep, schema: StandardSchema, output: unknown, takesOutput = false) {
     const json = step.sharedState;
     this.#step = step;
     this.#schema = schema;
-    this.#warnings = warnings;
-    this.#current = json.length === 0 ? NONE : { type: 'known', json, output };
-    this.#base = this.#current;
+    this.#takesOutput = takesOutput;
+    this.#stored = json.length === 0 ? NONE : { type: 'known', json, output };
+    this.#current = this.#stored;
+    this.#base = this.#stored;
   }
 
   read(): unknown {
@@ -55,13 +63,17 @@ export class StepState {
 
   /** Gives a promise if the schema is asynchronous. The step must not finish before it resolves. */
   set(state: unknown): Promise<void> | undefined {
+    this.#step.checkOpen();
     this.#noteBase();
-    return this.#store(state, this.#readings.draftOf(state, this.#wasRead));
+    const plain = writeValue(state);
+    if (this.#readings.length === 0) return this.#store(state, checkedAlone(plain));
+    // A handler that has not read the state means each value that it gives.
+    return this.#store(state, checkedMerge(plain, [...this.#readings], snapshotOf(state), this.#wasRead));
   }
 
   /** Like {@link set}, but neither this call nor a later one keeps anything of earlier states. */
   replace(state: unknown): Promise<void> | undefined {
-    const check = this.#store(state, null);
+    const check = this.#store(state, checkedAlone(writeValue(state)));
     this.#forget();
     return check;
   }
@@ -72,77 +84,92 @@ export class StepState {
     this.#forget();
   }
 
-  /** Call it when the state is final. */
-  end(): void {
-    const last = this.#lastMerge;
-    if (last !== null) this.#warnings.checkShape(this.#schema, last.draft, last.merged, this.#step.group);
+  /**
+   * Call it after the handler. If that has only read the state, and the schema has added a default,
+   * the step stores the state as the handler saw it. The default might be another one next time.
+   */
+  end(): Promise<void> | undefined {
+    const [stored, read] = [this.#stored, this.#firstOutput];
+    if (!this.#wasRead || this.#current !== stored || stored.type !== 'known' || read === undefined) return;
+    const reading = { stored: parseTree(jsonText(stored.json)), read };
+    if (!addsField(reading)) return;
+    const texts = checkedMerge({ value: read.json ?? '' }, [reading], read, true);
+    const store = ({ json }: Checked): void => {
+      if (!isSame(parseTree(json), reading.stored)) this.#step.amend(json);
+    };
+    const checked = this.#follow(texts, texts.next());
+    return checked instanceof Promise ? checked.then(store) : void store(checked);
   }
 
-  #store(state: unknown, draft: Draft | null): Promise<void> | undefined {
-    const texts = merge(writeValue(state), draft);
+  #store(state: unknown, texts: ReadBack): Promise<void> | undefined {
     const first = texts.next();
-    const merged = this.#follow(texts, first);
-    if (!(merged instanceof Promise)) {
-      this.#step.set(merged.json);
-      this.#current = { type: 'known', json: merged.json, output: merged.output };
-      this.#review(state, draft, merged);
+    const checked = this.#follow(texts, first);
+    if (!(checked instanceof Promise)) {
+      this.#checkFields(state, checked);
+      this.#step.set(checked.json);
+      this.#current = { type: 'known', ...checked };
       return undefined;
     }
-    this.#warnings.noteAsynchronousSchema();
     const pending: Current = { type: 'pending' };
-    const done = merged.then((late) => {
+    const done = checked.then((late) => {
       // A later `set`, `replace` or `clear` counts instead.
       if (this.#current !== pending) return;
+      this.#checkFields(state, late);
       this.#step.amend(late.json);
-      this.#review(state, draft, late);
     });
     // If the handler throws, nobody waits for it.
     done.catch(() => {});
-    // So a state that is too large, or has no group, fails at the call. A merge that has become
+    // So a state that is too large, or has no group, fails at the call. A check that has become
     // a promise has yielded its first text.
     this.#step.set(first.value as string);
     this.#current = pending;
     return done;
   }
 
+  #checkFields(state: unknown, { output }: Checked): void {
+    const path = droppedField(state, output, !this.#takesOutput);
+    const message = 'the schema lacks this field, so the next step would not see it';
+    if (path !== undefined) fitting({ issues: [{ path, message }] }, 'the state');
+  }
+
   #forget(): void {
-    this.#lastMerge = null;
     this.#base = NONE;
-    this.#readings = new StateReadings();
+    this.#readings = [];
   }
 
   #noteBase(): void {
     const base = this.#base;
     if (base === this.#noted || base.type !== 'known') return;
-    this.#readings.add(jsonText(base.json), base.output);
     this.#noted = base;
+    const json = jsonText(base.json);
+    // The handler can still pass objects of an earlier state.
+    const shown = this.#readings.length > 0 ? 'no' : showsStored(base.output, json);
+    if (shown === 'exactly') return;
+    const read = snapshotOf(base.output);
+    if (base === this.#stored) this.#firstOutput = read;
+    if (shown === 'no') this.#readings.push({ stored: parseTree(json), read });
   }
 
-  #review(state: unknown, draft: Draft | null, merged: Merged): void {
-    this.#lastMerge = draft && { draft, merged };
-    if (draft !== null) this.#warnings.checkMerge(draft, merged, this.#step.group);
-    this.#warnings.check(state, merged.output);
-  }
-
-  /** Lets the schema read each text of the merge. A synchronous schema costs no promise. */
-  #follow(texts: Merge, first: IteratorResult<string, Merged>): Merged | Promise<Merged> {
+  /** Lets the schema read each text. A synchronous schema costs no promise. */
+  #follow(texts: ReadBack, first: IteratorResult<string, Checked>): Checked | Promise<Checked> {
     let next = first;
     while (next.done !== true) {
-      let result: SchemaResult<unknown> | Promise<SchemaResult<unknown>>;
-      try {
-        result = readValue(this.#schema, next.value);
-      } catch (error) {
-        next = texts.throw(error);
-        continue;
-      }
-      if ('then' in result) {
-        return Promise.resolve(result).then(
-          (late) => this.#follow(texts, texts.next(late)),
-          (error) => this.#follow(texts, texts.throw(error)),
-        );
-      }
+      const result: SchemaResult<unknown> | Promise<SchemaResult<unknown>> = readValue(
+        this.#schema,
+        next.value,
+      );
+      if ('then' in result)
+        return Promise.resolve(result).then((late) => this.#follow(texts, texts.next(late)));
       next = texts.next(result);
     }
     return next.value;
   }
+}
+
+function addsField({ stored, read }: Reading): boolean {
+  if (read.json === stored.json || read.shape !== stored.shape) return false;
+  return [...read.parts].some(([key, part]) => {
+    const own = stored.parts.get(key);
+    return own === undefined || addsField({ stored: own, read: part });
+  });
 }

@@ -1,0 +1,107 @@
+/** A state, or a part of one, as the merge sees it. */
+export interface JsonTree {
+  readonly shape: 'object' | 'array' | 'leaf';
+  /** Its exact text. Undefined: it has a value that JSON can't represent. */
+  readonly json: string | undefined;
+  /** For a leaf, a text that is the same for equal values. A number keeps its digits. */
+  readonly text: string;
+  /** The fields by name, or the elements by index. */
+  readonly parts: ReadonlyMap<string, JsonTree>;
+  /** The handler's own object, if the handler runs in this process. */
+  readonly source?: object;
+  /** The fields that the handler has given as `undefined`. */
+  readonly omitted?: ReadonlySet<string>;
+  /** True for a Map or a Set, which has parts, but no JSON. */
+  readonly isCollection?: boolean;
+  /** Belongs to {@link contentOf}. */
+  content?: string;
+}
+
+/** A deeper value counts as one leaf, so that no walk overflows the stack. */
+export const DEPTH_MAX = 200;
+
+export const NO_PARTS: ReadonlyMap<string, JsonTree> = new Map();
+
+/** `json` must be valid. Its parts are found on first use, because a merge skips most of them. */
+export const parseTree = (json: string, depth = 0): JsonTree => new ParsedJson(json.trim(), depth);
+
+/** True for equal values, whatever the order of their fields. */
+export const isSame = (a: JsonTree, b: JsonTree): boolean =>
+  (a.json !== undefined && a.json === b.json) || contentOf(a) === contentOf(b);
+
+/** A text that is the same for equal values. */
+export function contentOf(tree: JsonTree): string {
+  if (tree.shape === 'leaf') return tree.text;
+  tree.content ??=
+    tree.shape === 'array'
+      ? `[${Array.from(tree.parts.values(), contentOf)}]`
+      : `{${Array.from(tree.parts, ([key, part]) => `${key.length}:${key}${contentOf(part)}`).sort()}}`;
+  return tree.content;
+}
+
+/** The places of the items with each key. Items without a key are left out. */
+export function placesBy<Item>(
+  items: readonly Item[],
+  keyOf: (item: Item, at: number) => string | undefined,
+): Map<string, number[]> {
+  const places = new Map<string, number[]>();
+  for (const [at, item] of items.entries()) {
+    const key = keyOf(item, at);
+    if (key !== undefined && places.get(key)?.push(at) === undefined) places.set(key, [at]);
+  }
+  return places;
+}
+
+class ParsedJson implements JsonTree {
+  readonly shape: JsonTree['shape'] = 'leaf';
+  readonly json: string;
+  readonly text: string = '';
+  readonly #depth: number;
+  #parts: ReadonlyMap<string, JsonTree> | undefined;
+
+  constructor(json: string, depth: number) {
+    this.json = json;
+    this.#depth = depth;
+    if (depth < DEPTH_MAX && json[0] === '{') this.shape = 'object';
+    else if (depth < DEPTH_MAX && json[0] === '[') this.shape = 'array';
+    else this.text = json[0] === '"' && json.includes('\\') ? JSON.stringify(JSON.parse(json)) : json;
+  }
+
+  get parts(): ReadonlyMap<string, JsonTree> {
+    this.#parts ??= this.shape === 'leaf' ? NO_PARTS : this.#split();
+    return this.#parts;
+  }
+
+  #split(): Map<string, JsonTree> {
+    const { json } = this;
+    const parts = new Map<string, JsonTree>();
+    for (let start = 1; start < json.length - 1; ) {
+      let key = `${parts.size}`;
+      let end = endOfValue(json, start);
+      if (json[end] === ':') {
+        const name = json.slice(start, end).trim();
+        key = name.includes('\\') ? (JSON.parse(name) as string) : name.slice(1, -1);
+        start = end + 1;
+        end = endOfValue(json, start);
+      }
+      const part = json.slice(start, end).trim();
+      if (part !== '') parts.set(key, new ParsedJson(part, this.#depth + 1));
+      start = end + 1;
+    }
+    return parts;
+  }
+}
+
+/** The index of the colon, comma or bracket after the value that begins at `start`. */
+function endOfValue(json: string, start: number): number {
+  for (let at = start, depth = 0; at < json.length; at++) {
+    const char = json[at];
+    if (char === '"') {
+      for (at++; at < json.length && json[at] !== '"'; at++) if (json[at] === '\\') at++;
+    } else if (char === '{' || char === '[') depth++;
+    else if (char === '}' || char === ']') {
+      if (depth-- === 0) return at;
+    } else if (depth === 0 && (char === ',' || char === ':')) return at;
+  }
+  return json.length;
+}
