@@ -3,7 +3,6 @@ import { RUN_OPTIONS } from '../consumer/consumer-config.ts';
 import type { DeliveredMessage } from '../consumer/delivery.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import { invalidArgument } from '../contracts/arguments.ts';
-import { warningsOf } from '../typed/value-warnings.ts';
 import { type CheckedDefinition, withHandlers } from './definition.ts';
 import type { EntityCluster } from './entity-cluster.ts';
 import { EntitySetup } from './entity-setup.ts';
@@ -36,9 +35,8 @@ export async function startWorker(
   const setup = new EntitySetup(cluster, definition);
   await setup.ensureEntity();
 
-  const warnings = warningsOf(cluster, definition.name);
-  const runner = new MethodRunner(definition, setup, warnings, cluster.clock);
-  const router = new RequestRouter(methods, runner, cluster.clock, warnings.messages);
+  const runner = new MethodRunner(definition, setup, cluster.clock);
+  const router = new RequestRouter(methods, runner, cluster.clock);
   const consumer = cluster.consumer({
     topic: definition.name,
     subscription: ENTITY_SUBSCRIPTION,

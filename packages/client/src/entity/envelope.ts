@@ -1,7 +1,7 @@
 /** The JSON of an entity's messages and replies. `docs/build/entities.md` describes it. */
 import type { Buffer } from 'node:buffer';
 import type { StoredMessage } from '../contracts/record.ts';
-import { readValue, type ValueObserver } from '../typed/json-value.ts';
+import { readValue } from '../typed/json-value.ts';
 import { ANY_JSON } from '../typed/schema-check.ts';
 import type { SchemaResult, StandardSchema } from '../typed/standard-schema.ts';
 import { andThen } from './eventually.ts';
@@ -29,8 +29,8 @@ export const isMethodName = (name: string): boolean =>
   /^[A-Za-z]\w{0,63}$/.test(name) && name !== 'then' && name !== 'toJSON' && !(name in Object.prototype);
 
 /** Takes any bytes. */
-export function envelopeOf({ value, timer }: StoredMessage, warnings: ValueObserver): Envelope {
-  const json = readValue(ANY_JSON, value, warnings) as { readonly value?: unknown };
+export function envelopeOf({ value, timer }: StoredMessage): Envelope {
+  const json = readValue(ANY_JSON, value) as { readonly value?: unknown };
   const { call, send = null, input } = Object(json.value);
   const method: unknown = send ?? call;
   return {

@@ -9,7 +9,6 @@ import { checkLimit } from '../contracts/timer-input.ts';
 import { fitting, writeValue } from '../typed/json-value.ts';
 import type { StandardSchema } from '../typed/standard-schema.ts';
 import { emitTargets } from '../typed/typed-step.ts';
-import type { TopicWarnings } from '../typed/value-warnings.ts';
 import type { CheckedMethod } from './definition.ts';
 import type { Target } from './entity-setup.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
@@ -22,7 +21,6 @@ export class MethodEffects {
   readonly targets: Target[] = [];
   readonly #step: OpenStep;
   readonly #state: MutableState;
-  readonly #warnings: TopicWarnings;
   /** The checks of asynchronous schemas. They never reject. */
   readonly #checks: Promise<unknown>[] = [];
   /** The first invalid effect. Without it, the others must not be committed. */
@@ -31,10 +29,9 @@ export class MethodEffects {
   #unsetTimers: readonly string[] = [];
   #hasEnded = false;
 
-  constructor(step: OpenStep, state: MutableState, warnings: TopicWarnings) {
+  constructor(step: OpenStep, state: MutableState) {
     this.#step = step;
     this.#state = state;
-    this.#warnings = warnings;
   }
 
   get state(): MutableState {
@@ -53,7 +50,7 @@ export class MethodEffects {
       if (typeof topic === 'string') return this.#emit({ type: 'topic', name: topic }, message);
       const target = emitTargets.get(topic);
       if (target === undefined) throw invalidArgument('topic', 'give a typed topic, or a name');
-      const value = fitting(writeValue(message.value, target.warnings), 'the emitted value');
+      const value = fitting(writeValue(message.value), 'the emitted value');
       this.#check(target.schema, JSON.parse(value), 'the emitted value');
       this.#emit({ type: 'topic', name: topic.name }, { ...message, value });
     });
@@ -79,7 +76,7 @@ export class MethodEffects {
     this.#add(() => {
       if (schema === undefined) return this.#step.reply('{}');
       const subject = `the output of ${name}`;
-      const json = fitting(writeValue({ output }, this.#warnings.replies), subject);
+      const json = fitting(writeValue({ output }), subject);
       this.#check(schema, JSON.parse(json).output, subject);
       this.#step.reply(json);
     });
@@ -119,7 +116,7 @@ export class MethodEffects {
   #sendJson({ name, input: schema }: CheckedMethod, input: unknown): string {
     const subject = `the input of ${name}`;
     const envelope = { send: name, input: plainCopy(input, 'as given') };
-    const json = fitting(writeValue(envelope, this.#warnings.messages), subject);
+    const json = fitting(writeValue(envelope), subject);
     this.#check(schema, JSON.parse(json).input, subject);
     return json;
   }

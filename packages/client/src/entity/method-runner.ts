@@ -6,7 +6,6 @@ import { describeIssues, readValue } from '../typed/json-value.ts';
 import type { SchemaResult } from '../typed/standard-schema.ts';
 import { StepState } from '../typed/state/step-state.ts';
 import { UnfitStates } from '../typed/state/unfit-states.ts';
-import type { TopicWarnings } from '../typed/value-warnings.ts';
 import { defaultState, unshared } from './default-state.ts';
 import type { CheckedDefinition, ServedMethod } from './definition.ts';
 import { DeployWaits } from './deploy-waits.ts';
@@ -28,19 +27,12 @@ export interface EntityRequest {
 export class MethodRunner {
   readonly #definition: CheckedDefinition;
   readonly #setup: EntitySetup;
-  readonly #warnings: TopicWarnings;
   readonly #unfitStates = new UnfitStates();
   readonly #unknownStates: DeployWaits;
 
-  constructor(
-    definition: CheckedDefinition,
-    setup: EntitySetup,
-    warnings: TopicWarnings,
-    clock: ClientClock,
-  ) {
+  constructor(definition: CheckedDefinition, setup: EntitySetup, clock: ClientClock) {
     this.#definition = definition;
     this.#setup = setup;
-    this.#warnings = warnings;
     this.#unknownStates = new DeployWaits(clock);
   }
 
@@ -51,7 +43,7 @@ export class MethodRunner {
       // The lease may have ended while an asynchronous schema was at work.
       if (message.settled) return undefined;
       const dropEffects = step.savepoint();
-      const effects = new MethodEffects(step, state, this.#warnings);
+      const effects = new MethodEffects(step, state);
       const finish = (output: unknown): Eventually<unknown> => {
         // A forgotten `throw` must not commit what the handler meant to refuse.
         if (typeof output === 'object' && isError(output)) throw output;
@@ -77,7 +69,7 @@ export class MethodRunner {
       new MutableState(new StepState(step, schema, value, true), value);
     if (step.sharedState.length === 0) return andThen(defaultState(schema), ({ value }) => mutable(value));
     const reading = orElse<SchemaResult<unknown>>(
-      () => readValue(schema, step.sharedState, this.#warnings.states),
+      () => readValue(schema, step.sharedState),
       (error) => this.#unfitStates.threw(message, error),
     );
     return andThen(reading, (result) => {

@@ -5,7 +5,6 @@ import type { ClientClock } from '../contracts/ports.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import { RejectMessage } from '../contracts/reject-message.ts';
 import { emitWarning } from '../contracts/standard-error.ts';
-import type { ValueObserver } from '../typed/json-value.ts';
 import type { ServedMethod } from './definition.ts';
 import { DeployWaits, spread } from './deploy-waits.ts';
 import { type Envelope, envelopeOf, isMethodName, refusalJson } from './envelope.ts';
@@ -29,26 +28,19 @@ export class RequestRouter {
   readonly #methods: ReadonlyMap<string, ServedMethod>;
   readonly #runner: MethodRunner;
   readonly #clock: ClientClock;
-  readonly #observer: ValueObserver;
   readonly #unknownCalls: DeployWaits;
   #warnings = { minute: 0, count: 0 };
 
-  constructor(
-    methods: ReadonlyMap<string, ServedMethod>,
-    runner: MethodRunner,
-    clock: ClientClock,
-    observer: ValueObserver,
-  ) {
+  constructor(methods: ReadonlyMap<string, ServedMethod>, runner: MethodRunner, clock: ClientClock) {
     this.#methods = methods;
     this.#runner = runner;
     this.#clock = clock;
-    this.#observer = observer;
     this.#unknownCalls = new DeployWaits(clock);
   }
 
   /** The handler of the entity's consumer. */
   handle(message: DeliveredMessage, step: OpenStep): Eventually<unknown> {
-    const envelope = envelopeOf(message, this.#observer);
+    const envelope = envelopeOf(message);
     const request = { type: envelope.type, message, step };
     return orElse(
       () => this.#route(request, envelope),

@@ -12,7 +12,6 @@ import {
 } from 'node:util/types';
 import { SeriatimError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
-import { markRoundedNumbers } from './rounded-numbers.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 
 /** A text names this many issues, and counts the others. */
@@ -20,14 +19,6 @@ const ISSUES_MAX = 5;
 
 /** Wrong bytes are an error. By default they would silently become U+FFFD. */
 const UTF8 = new TextDecoder('utf-8', { fatal: true });
-
-/** Looks for changes that are no reason to refuse a value. */
-export interface ValueObserver {
-  /** Gets the result of {@link markRoundedNumbers}, and the schema's output. */
-  checkRead(marked: string, output: unknown): void;
-  /** Gets each part of a value, after its `toJSON`. */
-  checkWritten(holder: object, key: string, value: unknown): void;
-}
 
 /** Throws if the bytes are not UTF-8. */
 export const jsonText = (json: string | Uint8Array): string =>
@@ -37,33 +28,43 @@ export const jsonText = (json: string | Uint8Array): string =>
 export function readValue<Output>(
   schema: StandardSchema<unknown, Output>,
   json: string | Uint8Array,
-  observer?: ValueObserver,
 ): SchemaResult<Output> | Promise<SchemaResult<Output>> {
-  let text: string;
-  let value: unknown;
+  const parsed = parseValue(json);
+  return parsed.issues === undefined ? validateValue(schema, parsed.value) : parsed;
+}
+
+/** Parsed JSON that no schema has seen yet. */
+export interface ParsedValue {
+  /** The result of `JSON.parse`. Its numbers may be rounded, so a handler must not get it. */
+  readonly value: unknown;
+}
+
+/** The first half of {@link readValue}. It takes any bytes. */
+export function parseValue(json: string | Uint8Array): SchemaResult<ParsedValue> {
   try {
-    text = jsonText(json);
-    value = JSON.parse(text);
+    return { value: { value: JSON.parse(jsonText(json)) } };
   } catch {
     // The parser's text quotes the content, so each parked group would have its own cause.
     return { issues: [{ message: 'it is not JSON' }] };
   }
-  const result = schema['~standard'].validate(value);
-  const marked = observer && markRoundedNumbers(text);
-  if (!marked) return result;
-  const observed = (read: SchemaResult<Output>): SchemaResult<Output> => {
-    if (read.issues === undefined) observer.checkRead(marked, read.value);
-    return read;
-  };
-  return 'then' in result ? Promise.resolve(result).then(observed) : observed(result);
+}
+
+/** A field of a parsed object. Its value is undefined if there is no such field. */
+export const fieldOf = ({ value }: ParsedValue, key: string): ParsedValue => ({ value: Object(value)[key] });
+
+/** The second half of {@link readValue}, for a whole text or for one of its fields. */
+export function validateValue<Output>(
+  schema: StandardSchema<unknown, Output>,
+  { value }: ParsedValue,
+): SchemaResult<Output> | Promise<SchemaResult<Output>> {
+  return schema['~standard'].validate(value);
 }
 
 /** Writes a value as JSON, or says why that is not possible. */
-export function writeValue(value: unknown, observer?: ValueObserver): SchemaResult<string> {
+export function writeValue(value: unknown): SchemaResult<string> {
   function refuseLoss(this: Record<string, unknown>, key: string, part: unknown): unknown {
     const loss = lossOf(this[key], part);
     if (loss !== null) throw new TypeError(`JSON has no ${loss}`);
-    observer?.checkWritten(this, key, part);
     return part;
   }
   try {

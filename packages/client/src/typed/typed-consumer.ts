@@ -22,7 +22,6 @@ import type { SchemaResult, StandardSchema } from './standard-schema.ts';
 import { StepState } from './state/step-state.ts';
 import { UnfitStates } from './state/unfit-states.ts';
 import { JsonStep, type TypedStep } from './typed-step.ts';
-import type { TopicWarnings, ValueWarnings } from './value-warnings.ts';
 
 /**
  * A consumed message whose value fits the schema of its topic.
@@ -59,7 +58,6 @@ export class TypedConsumer<Value> {
   readonly #schema: StandardSchema<unknown, Value>;
   readonly #stateSchema: StandardSchema;
   readonly #replySchema: StandardSchema;
-  readonly #warnings: TopicWarnings | undefined;
   readonly #unfitStates = new UnfitStates();
 
   /** @hidden Use {@link TypedTopic.consumer} to create one. */
@@ -68,9 +66,7 @@ export class TypedConsumer<Value> {
     schema: StandardSchema<unknown, Value>,
     stateSchema: StandardSchema,
     replySchema: StandardSchema,
-    warnings?: TopicWarnings,
   ) {
-    this.#warnings = warnings;
     this.#replySchema = replySchema;
     this.#stateSchema = stateSchema;
     this.events = consumer.events;
@@ -138,7 +134,7 @@ export class TypedConsumer<Value> {
       if (first.settled) return undefined;
       const task = messages.map((message, at) => stepMessage(message, accepted(values[at] as Result)));
       const stepState = new StepState(step, this.#stateSchema, state);
-      const typed = new JsonStep(step, this.#schema, stepState, this.#replySchema, this.#warnings);
+      const typed = new JsonStep(step, this.#schema, stepState, this.#replySchema);
       const result = handler(task, typed);
       return isPromise(result)
         ? Promise.resolve(result).then((value) => this.#endStep(typed, value))
@@ -148,13 +144,12 @@ export class TypedConsumer<Value> {
       if (first.settled) return undefined;
       if (result.issues !== undefined) return this.#unfitStates.hasIssues(first, result.issues);
       this.#unfitStates.fits(first);
-      const values = messages.map(({ value }) => read(this.#schema, value, this.#warnings?.messages));
+      const values = messages.map(({ value }) => read(this.#schema, value));
       if (!values.some(isPromise)) return run(result.value, values as Result[]);
       return Promise.all(values).then((all) => run(result.value, all));
     };
     const stored = step.sharedState;
-    const state =
-      stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored, this.#warnings?.states);
+    const state = stored.length === 0 ? { value: undefined } : read(this.#stateSchema, stored);
     if (!('then' in state)) return withState(state);
     return Promise.resolve(state).then(withState, (error) => this.#unfitStates.threw(first, error));
   }
@@ -172,12 +167,7 @@ export class TypedConsumer<Value> {
     let failure: { readonly error: unknown } | null = null;
     try {
       for (const message of messages) {
-        task.push(
-          withValue(
-            message,
-            accepted(await readValue(this.#schema, message.value, this.#warnings?.messages)),
-          ),
-        );
+        task.push(withValue(message, accepted(await readValue(this.#schema, message.value))));
       }
     } catch (error) {
       failure = { error };
@@ -191,9 +181,9 @@ export class TypedConsumer<Value> {
 }
 
 /** Never throws, because nobody would then wait for the promises of other values. */
-function read(schema: StandardSchema, json: Uint8Array, warnings?: ValueWarnings): Result | Promise<Result> {
+function read(schema: StandardSchema, json: Uint8Array): Result | Promise<Result> {
   try {
-    return readValue(schema, json, warnings);
+    return readValue(schema, json);
   } catch (error) {
     return Promise.reject(error);
   }

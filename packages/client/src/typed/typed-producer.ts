@@ -24,7 +24,6 @@ import {
 import { describeIssues, fitting, readValue, writeValue } from './json-value.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 import { replyReader, type TypedCallOptions, type TypedReplyOptions } from './typed-reply.ts';
-import type { TopicWarnings } from './value-warnings.ts';
 
 const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
 
@@ -46,20 +45,13 @@ export class TypedProducer<Value> {
   readonly #core: ProducerCore;
   readonly #topic: string;
   readonly #schema: StandardSchema<Value, unknown>;
-  readonly #warnings: TopicWarnings;
 
   /** @hidden Use {@link TypedTopic.producer} to create one. */
-  constructor(
-    core: ProducerCore,
-    topic: string,
-    schema: StandardSchema<Value, unknown>,
-    warnings: TopicWarnings,
-  ) {
+  constructor(core: ProducerCore, topic: string, schema: StandardSchema<Value, unknown>) {
     this.#core = core;
     this.events = this.#core.events;
     this.#topic = topic;
     this.#schema = schema;
-    this.#warnings = warnings;
   }
 
   /**
@@ -94,7 +86,7 @@ export class TypedProducer<Value> {
     options?: TypedCallOptions<Reply>,
   ): Promise<Reply> {
     return this.#core.call(this.#arguments([message], options), subscription, (schema) =>
-      replyReader<Reply>(schema, this.#warnings.replies),
+      replyReader<Reply>(schema),
     );
   }
 
@@ -109,7 +101,7 @@ export class TypedProducer<Value> {
         topic: this.#topic,
         subscription,
         options,
-        readerFor: (schema) => replyReader<Reply>(schema, this.#warnings.replies),
+        readerFor: (schema) => replyReader<Reply>(schema),
       },
       receipt,
     );
@@ -151,8 +143,7 @@ export class TypedProducer<Value> {
   }
 
   #arguments(messages: unknown, options: unknown, gathers = false): SendArguments {
-    const convert = (value: unknown): string =>
-      fitting(writeValue(value, this.#warnings.messages), 'the value');
+    const convert = (value: unknown): string => fitting(writeValue(value), 'the value');
     const validate: SendArguments['validate'] = (read) => this.#validate(read);
     return { topic: this.#topic, messages, options, gathers, convert, validate };
   }

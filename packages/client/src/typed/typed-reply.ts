@@ -7,7 +7,6 @@ import { reasonOf } from '../contracts/reason.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import { ANY_JSON, checkSchema } from './schema-check.ts';
 import type { SchemaResult, StandardSchema } from './standard-schema.ts';
-import type { ValueWarnings } from './value-warnings.ts';
 
 /** Options of a typed `reply`. */
 export interface TypedReplyOptions<Reply> extends ReplyOptions {
@@ -22,22 +21,21 @@ export interface TypedReplyOptions<Reply> extends ReplyOptions {
 export interface TypedCallOptions<Reply> extends TypedReplyOptions<Reply>, MessageCallOptions {}
 
 /** Checks the option `schema`. Throws INVALID_ARGUMENT. */
-export function replyReader<Reply>(given: unknown, warnings: ValueWarnings): ReplyReader<Reply> {
+export function replyReader<Reply>(given: unknown): ReplyReader<Reply> {
   const schema = (given ?? ANY_JSON) as StandardSchema<unknown, Reply>;
   checkSchema(schema, 'schema');
-  return (bytes, receipt) => readReply(schema, bytes, receipt, warnings);
+  return (bytes, receipt) => readReply(schema, bytes, receipt);
 }
 
 async function readReply<Reply>(
   schema: StandardSchema<unknown, Reply>,
   reply: Buffer,
   receipt: CallReceipt,
-  warnings: ValueWarnings,
 ): Promise<Reply> {
   const unfit = { code: 'INVALID_MESSAGE', stepOutcome: 'committed' } as const;
   let result: SchemaResult<Reply>;
   try {
-    result = await readValue(schema, reply, warnings);
+    result = await readValue(schema, reply);
   } catch (cause) {
     const message = `it was handled, but the schema of the reply threw: ${reasonOf(cause)}`;
     throw new CallError({ ...unfit, message, details: { reply }, cause }, receipt);

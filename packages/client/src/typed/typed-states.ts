@@ -2,7 +2,6 @@ import type { ListedState, StateListOptions } from '../admin/state-list.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { describeIssues, readValue } from './json-value.ts';
 import type { StandardSchema } from './standard-schema.ts';
-import type { ValueWarnings } from './value-warnings.ts';
 
 /** Options of `TypedTopic.states`. */
 export interface TypedStateListOptions<State = unknown> extends StateListOptions {
@@ -19,10 +18,9 @@ export async function* typedStates<State>(
   topic: string,
   schema: StandardSchema<unknown, State>,
   onError: StateListOptions['onError'],
-  warnings: ValueWarnings,
 ): AsyncGenerator<ListedState<State>, void, void> {
   for await (const { group, state } of states) {
-    const result = await readValue(schema, state, warnings);
+    const result = await readValue(schema, state);
     if (result.issues === undefined) {
       yield { group, state: result.value };
       continue;

@@ -9,7 +9,6 @@ import type { StandardSchema } from './standard-schema.ts';
 import type { StepState } from './state/step-state.ts';
 import type { TypedOrderedMessage } from './typed-producer.ts';
 import type { TypedTopic } from './typed-topic.ts';
-import type { TopicWarnings, ValueWarnings } from './value-warnings.ts';
 
 /**
  * A {@link Step} whose values are JSON. A method throws INVALID_MESSAGE if its value does not fit
@@ -49,7 +48,6 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput, Repl
 
 interface EmitTarget {
   readonly schema: StandardSchema;
-  readonly warnings: ValueWarnings;
 }
 
 /** What an emit needs of each {@link TypedTopic}. */
@@ -61,17 +59,9 @@ export class JsonStep implements TypedStep<unknown> {
   readonly #valueSchema: StandardSchema;
   readonly #replySchema: StandardSchema;
   readonly #state: StepState;
-  readonly #warnings: TopicWarnings | undefined;
   readonly #checks: Promise<unknown>[] = [];
 
-  constructor(
-    step: OpenStep,
-    valueSchema: StandardSchema,
-    state: StepState,
-    replySchema: StandardSchema,
-    warnings: TopicWarnings | undefined,
-  ) {
-    this.#warnings = warnings;
+  constructor(step: OpenStep, valueSchema: StandardSchema, state: StepState, replySchema: StandardSchema) {
     this.#replySchema = replySchema;
     this.#step = step;
     this.#valueSchema = valueSchema;
@@ -104,19 +94,11 @@ export class JsonStep implements TypedStep<unknown> {
   }
 
   setTimer(name: string, timer: unknown): void {
-    this.#step.setTimer(
-      name,
-      timer,
-      this.#asCheckedJson(this.#valueSchema, "the timer's value", this.#warnings?.messages),
-    );
+    this.#step.setTimer(name, timer, this.#asCheckedJson(this.#valueSchema, "the timer's value"));
   }
 
   reply(value: unknown, options?: unknown): void {
-    this.#step.reply(
-      value,
-      options,
-      this.#asCheckedJson(this.#replySchema, 'the reply', this.#warnings?.replies),
-    );
+    this.#step.reply(value, options, this.#asCheckedJson(this.#replySchema, 'the reply'));
   }
 
   cancelTimer(name: string): void {
@@ -132,16 +114,16 @@ export class JsonStep implements TypedStep<unknown> {
   }
 
   /** The schema sees no entry of the message's field `timers`, which might be the program's own. */
-  #asJson({ schema, warnings }: EmitTarget, subject: string): MessageOverrides {
+  #asJson({ schema }: EmitTarget, subject: string): MessageOverrides {
     return {
-      convert: (value) => fitting(writeValue(value, warnings), subject),
+      convert: (value) => fitting(writeValue(value), subject),
       check: (json) => this.#check(schema, json, subject),
     };
   }
 
-  #asCheckedJson(schema: StandardSchema, subject: string, warnings?: ValueWarnings): MessageOverrides {
+  #asCheckedJson(schema: StandardSchema, subject: string): MessageOverrides {
     const convert = (value: unknown): string => {
-      const json = fitting(writeValue(value, warnings), subject);
+      const json = fitting(writeValue(value), subject);
       this.#check(schema, json, subject);
       return json;
     };

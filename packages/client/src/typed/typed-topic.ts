@@ -30,7 +30,6 @@ import { type Sent, TypedProducer } from './typed-producer.ts';
 import type { TypedCallOptions, TypedReplyOptions } from './typed-reply.ts';
 import { type TypedStateListOptions, typedStates } from './typed-states.ts';
 import { emitTargets } from './typed-step.ts';
-import { type TopicWarnings, warningsOf } from './value-warnings.ts';
 
 /** A stored message whose value fits the schema of its topic. */
 export interface TypedStoredMessage<Value> extends Omit<StoredMessage, 'value'> {
@@ -76,14 +75,12 @@ export class TypedTopic<Input, Output = Input> {
   readonly name: string;
   readonly #cluster: Cluster;
   readonly #schema: StandardSchema<Input, Output>;
-  readonly #warnings: TopicWarnings;
 
   /** @hidden Use `cluster.topic()` to create one. */
   constructor(cluster: Cluster, name: string, schema: StandardSchema<Input, Output>) {
     this.name = plainName(name, 'topic');
     checkSchema(schema, 'schema');
-    this.#warnings = warningsOf(cluster, this.name);
-    emitTargets.set(this, { schema, warnings: this.#warnings.messages });
+    emitTargets.set(this, { schema });
     this.#cluster = cluster;
     this.#schema = schema;
   }
@@ -126,7 +123,6 @@ export class TypedTopic<Input, Output = Input> {
       new ProducerCore(this.#cluster, producerConfigOf(config ?? {}), false),
       this.name,
       this.#schema,
-      this.#warnings,
     );
   }
 
@@ -157,7 +153,7 @@ export class TypedTopic<Input, Output = Input> {
       core = new ProducerCore(this.#cluster, DEFAULT_PRODUCER_CONFIG, false);
       callProducers.set(this.#cluster, core);
     }
-    return new TypedProducer(core, this.name, this.#schema, this.#warnings);
+    return new TypedProducer(core, this.name, this.#schema);
   }
 
   /**
@@ -187,7 +183,6 @@ export class TypedTopic<Input, Output = Input> {
       this.#schema,
       state,
       reply,
-      this.#warnings,
     );
   }
 
@@ -202,10 +197,7 @@ export class TypedTopic<Input, Output = Input> {
   ): Promise<State | undefined> {
     checkSchema(schema, 'schema');
     const stored = await this.#cluster.admin.subscriptions.state(this.name, subscription, group);
-    return (
-      stored &&
-      fitting(await readValue(schema, stored, this.#warnings.states), `the state of group "${group}"`)
-    );
+    return stored && fitting(await readValue(schema, stored), `the state of group "${group}"`);
   }
 
   /**
@@ -223,13 +215,7 @@ export class TypedTopic<Input, Output = Input> {
       const { schema = ANY_JSON, ...others } = statesOptions(options);
       checkSchema(schema, 'schema');
       const stored = this.#cluster.admin.subscriptions.listStates(this.name, subscription, others);
-      return typedStates(
-        stored,
-        this.name,
-        schema as StandardSchema<unknown, State>,
-        others.onError,
-        this.#warnings.states,
-      );
+      return typedStates(stored, this.name, schema as StandardSchema<unknown, State>, others.onError);
     });
   }
 
@@ -260,7 +246,7 @@ export class TypedTopic<Input, Output = Input> {
   async parse(stored: StoredMessage): Promise<Output> {
     object(stored, 'message');
     const { value, group, sequence, partition, offset } = stored;
-    const result = await readValue(this.#schema, textOrBytes(value, 'value'), this.#warnings.messages);
+    const result = await readValue(this.#schema, textOrBytes(value, 'value'));
     if (result.issues === undefined) return result.value;
     const { issues } = result;
     const message = `message ${sequence} of group "${group}" in topic ${this.name}: ${describeIssues(issues)}`;
