@@ -4,6 +4,7 @@ import { Cluster } from '@seriatim/client';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { openWork } from '../../support/plain-worker.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
+import { callGrpc, callHttp } from '../../support/security-probe.ts';
 import { TestSecurity } from '../../support/test-security.ts';
 
 const MISSING = 'needs the grant produce:out';
@@ -59,4 +60,27 @@ test('a worker needs that right at each node, also at those that relay', async (
     onTestFinished(() => stream.cancel());
     expect(String(await once(stream, 'error'))).toContain(MISSING);
   }
+});
+
+test('a worker with the lowest limits can make the largest merges, also while its own call waits', async () => {
+  const { identities, subscriptions } = nodes.cluster.admin;
+  await subscriptions.create({ topic: 'in', name: 'merges', steps: true });
+  const limits = { requestsInFlight: 1, requestsPerSecond: 1, bytesPerSecond: 1 };
+  const allow = ['consume:in', 'produce:in'];
+  const shown = { token: await identities.create({ name: 'merger', allow, limits }), tls: security.tls };
+  const http = (path: string, body: object) => callHttp(nodes.ports[0]?.http ?? 0, shown, path, body);
+  const stateOf = (bytes: number): string => btoa(`{"a":"${'x'.repeat(bytes - 8)}"}`);
+  const merge = { stored: stateOf(512), read: stateOf(512), state: stateOf(1024) };
+  const request = { merges: Array.from({ length: 256 }, () => merge) };
+
+  await expect.poll(async () => (await http('/api/MergeStates', { merges: [] })).status).toBe(200);
+  void http('/v1/topics/in/subscriptions/merges/call?group=g&timeout=60s', {}).catch(() => {});
+  const unsettled = async () => (await subscriptions.get('in', 'merges')).partitions[0]?.unsettled;
+  await expect.poll(unsettled).toBe(1);
+  expect((await http('/api/ListTopics', {})).text).toContain('requests_in_flight');
+
+  for (let call = 0; call < 3; call++)
+    expect(await callGrpc(nodes.endpoints[0] ?? '', shown, 'MergeStates', request)).toBe('OK');
+  const { results } = JSON.parse((await http('/api/MergeStates', request)).text);
+  expect(results).toEqual(request.merges.map(({ state }) => ({ state, last: true, problem: '' })));
 });

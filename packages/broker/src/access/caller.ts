@@ -76,6 +76,9 @@ export class Caller {
   /** Counts a connection or call until the returned function is called. Throws LIMIT_EXCEEDED. */
   hold(action: string, what: Held): () => void {
     const { held } = this.#quota;
+    // A worker's merge is part of a step. Otherwise a call could hold the place that its step needs.
+    const isMerge = action === 'MergeStates' && what === 'requestsInFlight';
+    if (isMerge && allows(this.identity.grants, { rights: ['consume'], topic: null })) return () => {};
     this.#check(action, what);
     if (what !== 'connections') {
       // Refuse now, before the request is read.

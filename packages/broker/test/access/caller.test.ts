@@ -72,3 +72,17 @@ test('requests are limited, and reads are slowed down', () => {
   expect(() => caller.hold('Fetch', 'streams')).toThrow(reached('requests_per_second', 500));
   expect([20, 20, 20].map((bytes) => caller.fetch(bytes))).toEqual([0, 1_000, 3_000]);
 });
+
+test.each([
+  ['requestsPerSecond', 'requests_per_second'],
+  ['requestsInFlight', 'requests_in_flight'],
+])("a worker's merges do not count for %s, but those of other callers do", (limit, name) => {
+  const mergeOften = (grant: string): Caller => {
+    const caller = callerWith({ [limit]: 1 }, [grant]);
+    for (let call = 0; call < 10; call++) caller.hold('MergeStates', 'requestsInFlight');
+    return caller;
+  };
+  mergeOften('consume:t').hold('Call', 'requestsInFlight');
+  for (const grant of ['resolve:t', 'produce:t'])
+    expect(() => mergeOften(grant)).toThrow(reached(name, expect.any(Number)));
+});

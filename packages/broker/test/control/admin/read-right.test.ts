@@ -33,3 +33,15 @@ it.each([
   const needs = CALL_TABLE.ListSteps.needs({ topic: 't' } as never, null as never);
   expect(needs.every((need) => allows(grants, need))).toBe(isAllowed);
 });
+
+it.each([
+  ['consume:t', true],
+  ['resolve:t', true],
+  ['admin:t', true],
+  ['produce:*', false],
+  ['read:*', false],
+  ['backup:*', false],
+])('the grant %s allows merges of states: %s', (grant, isAllowed) => {
+  const needs = CALL_TABLE.MergeStates.needs({ merges: [] }, null as never);
+  expect(needs.every((need) => allows([grant], need))).toBe(isAllowed);
+});
