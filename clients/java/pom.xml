@@ -234,6 +234,25 @@
         </plugins>
       </build>
     </profile>
+    <!-- Some tests start a node. By default, they use the program of this clone. -->
+    <profile>
+      <id>own-program</id>
+      <activation>
+        <property><name>!env.SERIATIM_BIN</name></property>
+      </activation>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <environmentVariables>
+                <SERIATIM_BIN>${project.basedir}/../../packages/cli/bin/seriatim.js</SERIATIM_BIN>
+              </environmentVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
     <!-- Not the default, because a warning of a newer JDK must not stop a user's install. -->
     <profile>
       <id>lint</id>

@@ -6,11 +6,12 @@ import io.grpc.stub.ClientCalls;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
 import seriatim.client.internal.Transport;
+import seriatim.proto.v1.MergedState;
+import seriatim.proto.v1.StateMerge;
 
-/** Carries the admin calls. */
+/** Carries the admin calls, and the merges of states. */
 final class ClientTransport implements Transport {
-  private static final long BRIEF_MS_MAX = 1_000;
-
+  private final MergeCalls merges = new MergeCalls(this);
   private final StreamLinks links;
   private final long timeoutMs;
 
@@ -20,8 +21,8 @@ final class ClientTransport implements Transport {
   }
 
   @Override
-  public Transport brief() {
-    return new ClientTransport(links, Math.min(timeoutMs, BRIEF_MS_MAX));
+  public MergedState merge(StateMerge merge) {
+    return merges.merge(merge);
   }
 
   @Override

@@ -8,6 +8,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import seriatim.client.internal.LogLines;
 import seriatim.proto.v1.Effects;
+import seriatim.proto.v1.MergedState;
+import seriatim.proto.v1.StateMerge;
 import seriatim.proto.v1.TaskOutcome;
 import seriatim.proto.v1.TaskProgress;
 import seriatim.proto.v1.TaskResult;
@@ -22,6 +24,8 @@ final class Delivery {
 
   /** The node keeps no more. */
   private static final int REASON_LENGTH_MAX = 1_024;
+
+  private static final Duration MERGE_RETRY_DELAY = Duration.ofSeconds(1);
 
   final seriatim.proto.v1.Task wire;
   final Outbox outbox;
@@ -83,6 +87,20 @@ final class Delivery {
 
   TaskProgress progress() {
     return TaskProgress.newBuilder().setTask(wire.getId()).setDoneMessages(doneMessages).build();
+  }
+
+  /** If the call fails, the message is not to blame. So it is postponed, and gets no failure. */
+  MergedState merge(StateMerge merge) {
+    try {
+      return settings.transport().merge(merge);
+    } catch (SeriatimException error) {
+      if (!cancelled) {
+        settings.mergeLog().warn(() -> describe() + " is postponed: " + error.getMessage());
+      }
+      var postponement = new PostponeException(MERGE_RETRY_DELAY, error.getMessage());
+      postponement.initCause(error);
+      throw postponement;
+    }
   }
 
   /** Gives the rest back. */
@@ -163,7 +181,25 @@ final class Delivery {
     } else {
       settings.handler().handle(task);
     }
+    if (task.postponement == null) {
+      finishState(task);
+    }
     returnedFrom = task;
+  }
+
+  /** Only a cancellation may end the wait for a merge, and no interrupt that the handler left. */
+  private void finishState(Task task) {
+    boolean wasInterrupted = Thread.interrupted();
+    try {
+      if (cancelled) {
+        Thread.currentThread().interrupt();
+      }
+      task.finishState();
+    } finally {
+      if (wasInterrupted) {
+        Thread.currentThread().interrupt();
+      }
+    }
   }
 
   private TaskResult thrown(Task task, Throwable thrown) {

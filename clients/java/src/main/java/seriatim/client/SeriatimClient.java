@@ -35,6 +35,7 @@ public final class SeriatimClient implements AutoCloseable {
   final Connections connections;
   final StreamLinks streamLinks;
   final ReplyWaits replyWaits;
+  final ClientTransport transport;
   final Telemetry telemetry;
   final long requestTimeoutMs;
 
@@ -53,7 +54,8 @@ public final class SeriatimClient implements AutoCloseable {
     replyWaits = new ReplyWaits(streamLinks);
     telemetry = settings.telemetry;
     requestTimeoutMs = settings.requestTimeoutMs;
-    admin = new Admin(new ClientTransport(streamLinks, requestTimeoutMs));
+    transport = new ClientTransport(streamLinks, requestTimeoutMs);
+    admin = new Admin(transport);
   }
 
   /** Begins a client for these {@code host:port} addresses. One is enough, and no other is used. */

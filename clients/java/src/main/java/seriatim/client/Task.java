@@ -7,10 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import seriatim.client.internal.StateSerde;
 import seriatim.client.internal.Values;
-import seriatim.client.internal.WrappedJson;
 import seriatim.client.serde.Deserializer;
 import seriatim.client.serde.Serializer;
 import seriatim.proto.v1.Effects;
@@ -47,18 +44,12 @@ public final class Task {
   /** The index of this task's first message in the delivery. */
   private final int first;
 
-  private final ByteString stateBefore;
+  private final StepState state;
 
   /** Null until the handler records an effect. */
   private Effects.Builder effects;
 
   private final StepTraces traces;
-
-  /** The JSON serdes that have read or written the present state, one for each type. */
-  private List<StateSerde> stateReaders = List.of();
-
-  /** Null unless a serde of the application has read the present state. */
-  private WrappedJson wrappedState;
 
   Task(Delivery delivery, WorkerSettings settings, int first, int count, ByteString state) {
     this.wire = delivery.wire;
@@ -66,7 +57,7 @@ public final class Task {
     this.settings = settings;
     this.first = first;
     this.size = count;
-    this.stateBefore = state;
+    this.state = new StepState(state, delivery::merge);
     this.traces = new StepTraces(settings.telemetry());
   }
 
@@ -176,49 +167,26 @@ public final class Task {
    * invalid, this method throws, and the worker parks the group.
    */
   public <S> Optional<S> state(Deserializer<S> deserializer) {
-    Objects.requireNonNull(deserializer, "deserializer");
-    ByteString bytes = stateBytes();
-    if (bytes.isEmpty()) {
-      return Optional.empty();
-    }
-    try {
-      S state = decodeState(deserializer, bytes.toByteArray());
-      if (deserializer instanceof StateSerde reader && !hasReadAs(reader)) {
-        stateReaders =
-            stateReaders.isEmpty()
-                ? List.of(reader)
-                : Stream.concat(Stream.of(reader), stateReaders.stream()).toList();
-      }
-      return Optional.of(state);
-    } catch (SeriatimException error) {
-      throw isStateChanged() ? error : new UnreadableStateException(error);
-    }
+    return state.read(Objects.requireNonNull(deserializer, "deserializer"));
   }
 
   /**
-   * Sets the group's state, with up to 64 KiB. No bytes mean no state. A serde from {@link
-   * seriatim.client.serde.JsonSerde#keepUnknownFields(Class)} keeps the stored fields that its type
-   * does not declare. Other JSON serdes drop them, and the worker warns once.
+   * Sets the group's state, with up to 64 KiB. No bytes mean no state. A JSON state keeps the
+   * stored fields that its type does not read. If one would be lost, the step fails after the
+   * handler has returned.
    */
   public <S> void setState(Serializer<? super S> serializer, S state) {
-    ByteString bytes = encodeState(serializer, state);
-    if (serializer instanceof StateSerde writer && !stateBytes().isEmpty()) {
-      StateSerde reader =
-          stateReaders.isEmpty() || hasReadAs(writer) ? writer : stateReaders.get(0);
-      bytes = reader.carryOver(stateBytes(), bytes, writer, settings::warnOfState);
-    }
-    store(serializer, bytes);
+    this.state.set(serializer, Values.encode(serializer, state));
   }
 
-  /** Stores exactly this state. It keeps no unknown field, and warns of none. */
+  /** Stores exactly this state. It keeps no unknown field. */
   public <S> void replaceState(Serializer<? super S> serializer, S state) {
-    store(serializer, Values.encode(serializer, state));
+    this.state.replace(Values.encode(serializer, state));
   }
 
   /** Removes the group's state. */
   public void clearState() {
-    recorded().clearState().setClearsState(true);
-    wrappedState = null;
+    state.replace(ByteString.EMPTY);
   }
 
   /** Sends a message once, to a topic that the subscription names in {@code emitsTo}. */
@@ -284,6 +252,14 @@ public final class Task {
     }
   }
 
+  /** Adds the new state to the effects. It may wait for a node. */
+  void finishState() {
+    state.finish(wire.getCanPark());
+    if (state.isChanged()) {
+      recorded().setState(state.bytes()).setClearsState(state.bytes().isEmpty());
+    }
+  }
+
   /** Returns null for none. It refuses what would end the stream, or arrive changed. */
   Effects checkedEffects() {
     if (effects == null) {
@@ -310,52 +286,6 @@ public final class Task {
 
   private void share(TimerChange timer) {
     recorded().addTimers(timer.toBuilder().setShared(true));
-  }
-
-  private boolean isStateChanged() {
-    return effects != null && (effects.getClearsState() || !effects.getState().isEmpty());
-  }
-
-  private ByteString stateBytes() {
-    return isStateChanged() ? effects.getState() : stateBefore;
-  }
-
-  private <S> S decodeState(Deserializer<S> deserializer, byte[] bytes) {
-    if (deserializer instanceof StateSerde) {
-      return Values.decode(deserializer, bytes);
-    }
-    wrappedState = new WrappedJson();
-    return wrappedState.watch(() -> Values.decode(deserializer, bytes));
-  }
-
-  private <S> ByteString encodeState(Serializer<? super S> serializer, S state) {
-    if (wrappedState == null || serializer instanceof StateSerde) {
-      return Values.encode(serializer, state);
-    }
-    var next = new WrappedJson();
-    ByteString bytes = next.watch(() -> Values.encode(serializer, state));
-    for (String path : wrappedState.fieldsDroppedBy(next)) {
-      settings.warnOfState(
-          "a step drops the stored field "
-              + path
-              + ", which its type does not declare; a wrapper of a JSON serde can't keep it");
-    }
-    return bytes;
-  }
-
-  private boolean hasReadAs(StateSerde serde) {
-    for (StateSerde reader : stateReaders) {
-      if (reader.type().equals(serde.type())) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private void store(Serializer<?> serializer, ByteString state) {
-    recorded().setState(state).setClearsState(state.isEmpty());
-    stateReaders = serializer instanceof StateSerde writer ? List.of(writer) : List.of();
-    wrappedState = null;
   }
 
   private Effects.Builder recorded() {

@@ -7,6 +7,10 @@ final class UnreadableStateException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   UnreadableStateException(SeriatimException problem) {
-    super("the state is unreadable: " + problem.detail, problem.getCause());
+    this(problem, "");
+  }
+
+  UnreadableStateException(SeriatimException problem, String remedy) {
+    super("the state is unreadable: " + problem.detail + remedy, problem.getCause());
   }
 }

@@ -5,7 +5,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
-import seriatim.client.internal.Warnings;
 import seriatim.proto.v1.WorkOpen;
 
 /**
@@ -172,7 +171,8 @@ public final class Worker implements AutoCloseable {
               executor,
               client.telemetry,
               stuckAfterMs,
-              new Warnings());
+              client.transport,
+              new Log());
       return new Worker(client.connections, settings, listener);
     }
 

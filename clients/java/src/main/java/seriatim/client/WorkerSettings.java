@@ -1,7 +1,7 @@
 package seriatim.client;
 
 import java.util.concurrent.Executor;
-import seriatim.client.internal.Warnings;
+import seriatim.client.internal.Transport;
 import seriatim.proto.v1.WorkOpen;
 
 /**
@@ -10,7 +10,8 @@ import seriatim.proto.v1.WorkOpen;
  * @param open the first request of each stream
  * @param executor runs the handlers; null for the worker's own threads
  * @param stuckAfterMs how long a cancelled handler may run without a warning
- * @param stateWarnings what the worker has warned of
+ * @param transport merges states
+ * @param mergeLog gets the failures of those calls
  */
 record WorkerSettings(
     WorkOpen open,
@@ -18,16 +19,13 @@ record WorkerSettings(
     Executor executor,
     Telemetry telemetry,
     long stuckAfterMs,
-    Warnings stateWarnings) {
+    Transport transport,
+    Log mergeLog) {
   private static final long START_WAIT_MS_MAX = 1_000;
 
   /** Names the subscription in a log line. */
   String describe() {
     return open.getTopic() + "/" + open.getSubscription();
-  }
-
-  void warnOfState(String text) {
-    stateWarnings.warnOnce(describe() + ": " + text);
   }
 
   int concurrency() {

@@ -1,5 +1,6 @@
 package seriatim.client;
 
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,6 +14,7 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.node.DoubleNode;
 import java.io.IOException;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -95,10 +97,23 @@ class JsonSerdeTest {
 
   @Test
   void writesOnlyWhatItCanReadBack() {
-    assertThrows(SeriatimException.class, () -> Message.of(JsonSerde.of(Id.class), new Id(1)));
     Serde<Sparse> sparse = JsonSerde.of(Sparse.class);
     assertThrows(SeriatimException.class, () -> Message.of(sparse, new Sparse(0)));
     assertEquals(new Sparse(1), Message.of(sparse, new Sparse(1)).decode(sparse));
+  }
+
+  @Test
+  void readsALongFromATextOfDigits() {
+    Serde<Id> ids = JsonSerde.of(Id.class);
+    assertEquals(new Id(Long.MIN_VALUE), Message.of(ids, new Id(Long.MIN_VALUE)).decode(ids));
+    assertEquals(9007199254740993L, read(Long.class, "'9007199254740993'"));
+    assertEquals(BigInteger.TEN.pow(20), read(BigInteger.class, "'100000000000000000000'"));
+    assertArrayEquals(new long[] {1, -2}, read(long[].class, "[1,'-2']"));
+    for (String other :
+        List.of("''", "'null'", "'007'", "' 7'", "'1.5'", "'9223372036854775808'")) {
+      assertThrows(SeriatimException.class, () -> read(Long.class, other), other);
+      assertThrows(SeriatimException.class, () -> read(long[].class, "[" + other + "]"), other);
+    }
   }
 
   @Test

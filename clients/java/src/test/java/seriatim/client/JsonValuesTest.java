@@ -1,7 +1,9 @@
 package seriatim.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
@@ -13,15 +15,17 @@ import com.fasterxml.jackson.databind.node.DecimalNode;
 import com.fasterxml.jackson.databind.node.DoubleNode;
 import com.google.protobuf.Struct;
 import com.google.protobuf.Value;
-import java.lang.reflect.RecordComponent;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.sql.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
+import java.time.LocalDateTime;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
+import java.util.Calendar;
 import java.util.Collections;
 import java.util.Currency;
 import java.util.Date;
@@ -34,10 +38,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
+import java.util.TimeZone;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.function.Executable;
 import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
 
@@ -84,13 +89,13 @@ class JsonValuesTest {
       @JsonFormat(pattern = "dd.MM.yyyy") LocalDate day) {}
 
   record Lossy(
-      double id,
-      float share,
+      Double id,
+      Float share,
       double[] row,
-      Map<String, Object> any,
+      Map<String, List<Double>> named,
+      LocalDateTime local,
       Date date,
-      LocalDate day,
-      ZonedDateTime zoned) {}
+      LocalDate day) {}
 
   static class Base {
     public int n;
@@ -117,13 +122,6 @@ class JsonValuesTest {
 
   private static final String DIGITS = "1.123456789012345670";
   private static final Serde<Object> ANY = JsonSerde.of(Object.class);
-
-  private final LoggedWarnings warnings = new LoggedWarnings();
-
-  @AfterEach
-  void stopCollecting() {
-    warnings.close();
-  }
 
   @Test
   void readsRandomValuesAsTheyWereWritten() {
@@ -152,7 +150,6 @@ class JsonValuesTest {
       assertEquals(value, message.decode(serde), "seed " + seed);
       assertEquals(message, Message.of(serde, message.decode(serde)), "seed " + seed);
     }
-    assertEquals(List.of(), warnings.with("$All"));
   }
 
   @Test
@@ -165,29 +162,114 @@ class JsonValuesTest {
   }
 
   @Test
-  void warnsOnceOfWhatATypeCannotHold() {
-    read(
-        Lossy.class,
-        "{'id':1e21,'share':0.1,'any':{'a':[0.0,0.10000000000000001]},'date':'2027-01-01T00:00:00.123000Z'}");
-    assertEquals(List.of(), warnings.with("$Lossy"));
-    for (int i = 0; i < 2; i++) {
-      Lossy read =
-          read(
-              Lossy.class,
-              "{'id':9007199254740993,'share':0.123456789012,'row':[1e-400],'any':{'a':"
-                  + DIGITS
-                  + "},"
-                  + "'date':'2027-01-01T00:00:00.123456Z','day':'2027-01-01T12:00:00',"
-                  + "'zoned':'2027-01-01T00:00:00+01:00[Europe/Paris]'}");
-      assertEquals(Double.valueOf(DIGITS), read.any.get("a"));
-      Message.of(JsonSerde.of(Lossy.class), read);
-      Message.of(JsonSerde.of(Base.class), new Derived());
+  void refusesWhatAFieldCannotHold() {
+    Map.of(
+            "{'id':9007199254740993}",
+            "id",
+            "{'id':0.12345678901234567}",
+            "id",
+            "{'id':1e400}",
+            "id",
+            "{'share':0.123456789}",
+            "share",
+            "{'share':16777217}",
+            "share",
+            "{'row':[1,1e-400]}",
+            "row.1",
+            "{'named':{'123456':[" + DIGITS + "]}}",
+            "named.*.0",
+            "{'date':'2027-01-01T00:00:00.123456Z'}",
+            "date",
+            "{'day':'2027-01-01T00:00:00.5'}",
+            "day",
+            "{'local':'2027-01-01T12:00:00Z'}",
+            "local")
+        .forEach((json, path) -> assertRefused(path, () -> read(Lossy.class, json)));
+  }
+
+  @Test
+  void readsWhatAFieldCanHoldInAnySpelling() {
+    record Patterned(
+        @JsonFormat(pattern = "dd.MM.yyyy") Date date,
+        @JsonFormat(pattern = "yyyy-MM-dd'T'HH:mm'Z'") LocalDateTime local) {}
+    assertEquals(
+        "{'date':'02.01.2027','local':'2027-01-02T03:04Z'}",
+        write(read(Patterned.class, "{'date':'02.01.2027','local':'2027-01-02T03:04Z'}")));
+    for (String number :
+        List.of(
+            "1e21",
+            "1e23",
+            "0.10000000000000001",
+            "5.684341886080802e-14",
+            "5e-324",
+            "-0.0",
+            "1.500000000000000000000")) {
+      assertEquals(Double.valueOf(number), read(Double.class, number));
     }
-    for (RecordComponent field : Lossy.class.getRecordComponents()) {
-      assertEquals(1, warnings.with("$Lossy, field " + field.getName()).size(), field.getName());
+    assertEquals(0.1f, read(Float.class, "0.10000000149011612"));
+    Lossy times =
+        read(
+            Lossy.class,
+            "{'date':'1970-01-01T00:00:00.123000Z','day':'1970-01-01T00:00:00','other':"
+                + DIGITS
+                + "}");
+    assertEquals(new Date(123), times.date);
+    assertEquals(LocalDate.EPOCH, times.day);
+  }
+
+  @Test
+  void keepsTheDigitsOfAnUntypedNumber() {
+    assertEquals(
+        Map.of("a", List.of(0.1, new BigDecimal(DIGITS))),
+        read(Object.class, "{'a':[0.10000000000000001," + DIGITS + "]}"));
+    assertEquals(new BigDecimal(DIGITS), read(Number.class, DIGITS));
+  }
+
+  @Test
+  void refusesToWriteWhatWouldComeBackChanged() {
+    record Box(Object v) {}
+    var boxes = JsonSerde.of(Box.class);
+    for (Object value :
+        List.of(
+            ZonedDateTime.parse("2027-01-01T00:00:00+01:00[Europe/Paris]"),
+            Calendar.getInstance(TimeZone.getTimeZone("Asia/Tokyo")),
+            Timestamp.from(Instant.ofEpochSecond(0, 123456)),
+            Double.NaN)) {
+      assertRefused("v.*", () -> Message.of(boxes, new Box(Map.of("123456", value))));
     }
-    assertEquals(1, warnings.with("$Derived").size());
-    assertEquals(List.of(), warnings.with("123456"));
+    String text =
+        assertThrows(
+                SeriatimException.class, () -> Message.of(JsonSerde.of(Base.class), new Derived()))
+            .getMessage();
+    assertTrue(text.contains("field more of the subclass"), text);
+    assertEquals("{\"n\":0}", Message.of(JsonSerde.of(Base.class), new Base() {}).text());
+  }
+
+  /** The repeat of a send with an id needs the same bytes in each release. */
+  @Test
+  void writesTheBytesOfEarlierReleases() {
+    var value =
+        new All(
+            9007199254740993L,
+            1e21,
+            0.1f,
+            Map.of("b", new BigDecimal(DIGITS), "a", List.of(1L, 2.0, new byte[] {-56})),
+            "Zoë\n😀",
+            OffsetDateTime.parse("2027-01-01T12:00:00.123456+05:30"),
+            Optional.of(Duration.ofMillis(1500)),
+            Set.of(new Exact(new BigDecimal("100.50"), null), new Exact(BigDecimal.ONE, null)),
+            Map.of(
+                Currency.getInstance("JPY"),
+                BigInteger.TEN,
+                Currency.getInstance("EUR"),
+                BigInteger.ONE));
+    assertEquals(
+        "{'id':9007199254740993,'ratio':1.0E21,'share':0.1,"
+            + "'any':{'a':[1,2.0,'yA=='],'b':1.123456789012345670},'text':'Zoë\\n\\uD83D\\uDE00',"
+            + "'at':'2027-01-01T12:00:00.123456+05:30','pause':1.500000000,"
+            + "'parts':[{'type':'exact','decimal':1,'tree':null},"
+            + "{'type':'exact','decimal':100.50,'tree':null}],'sums':{'EUR':1,'JPY':10}}",
+        Message.of(JsonSerde.of(All.class), value).text().replace("\"", "'"));
   }
 
   @Test
@@ -283,29 +365,28 @@ class JsonValuesTest {
   }
 
   @Test
-  void warnsOfAByteThatWraps() {
-    record Levels(byte plain, Byte boxed) {}
-    read(Levels.class, "{'plain':127,'boxed':-128}");
-    assertEquals(List.of(), warnings.with("Levels"));
-    assertEquals(
-        new Levels((byte) -56, (byte) -128), read(Levels.class, "{'plain':200,'boxed':128}"));
-    assertEquals(2, warnings.with("becomes negative").size());
+  void refusesAByteThatWouldWrap() {
+    record Levels(byte plain, Byte boxed, Map<Byte, Integer> counts, byte[] row) {}
+    Levels read =
+        read(
+            Levels.class,
+            "{'plain':127,'boxed':-128,'counts':{'127':1,'-128':1},'row':[127,-128]}");
+    assertEquals(-128, read.row()[1]);
+    assertEquals(-56, read(Levels.class, "{'plain':0,'row':'yA=='}").row()[0]);
+    Map.of(
+            "{'plain':200}",
+            "plain",
+            "{'boxed':128}",
+            "boxed",
+            "{'counts':{'200':1}}",
+            "counts",
+            "{'row':[1,200]}",
+            "row.1")
+        .forEach((json, path) -> assertRefused(path, () -> read(Levels.class, json)));
   }
 
   @Test
-  void warnsOfAByteThatWrapsInAKeyOrAnArray() {
-    record Pixels(Map<Byte, Integer> counts, byte[] row) {}
-    read(Pixels.class, "{'counts':{'127':1,'-128':1},'row':[127,-128]}");
-    assertEquals(-56, read(Pixels.class, "{'row':'yA=='}").row()[0]);
-    assertEquals(List.of(), warnings.with("Pixels"));
-    Pixels wrapped = read(Pixels.class, "{'counts':{'200':1},'row':[1,200]}");
-    assertEquals(Map.of((byte) -56, 1), wrapped.counts());
-    assertEquals(-56, wrapped.row()[1]);
-    assertEquals(2, warnings.with("becomes negative").size());
-  }
-
-  @Test
-  void warnsOfMillisecondsThatAreReadAsSeconds() {
+  void refusesMillisecondsThatWouldBeReadAsSeconds() {
     record Stamps(
         Instant at,
         OffsetDateTime text,
@@ -313,10 +394,14 @@ class JsonValuesTest {
             Instant millis) {}
     Stamps right = read(Stamps.class, "{'at':1704067200,'millis':1704067200000}");
     assertEquals(right.at(), right.millis());
-    assertEquals(List.of(), warnings.with("Stamps"));
-    Stamps wrong = read(Stamps.class, "{'at':1704067200000,'text':'1704067200000'}");
-    assertEquals(1704067200000L, wrong.at().getEpochSecond());
-    assertEquals(2, warnings.with("read as seconds").size());
+    assertRefused("at", () -> read(Stamps.class, "{'at':1704067200000}"));
+    assertRefused("text", () -> read(Stamps.class, "{'text':'1704067200000'}"));
+  }
+
+  private static void assertRefused(String path, Executable call) {
+    String text = assertThrows(SeriatimException.class, call, path).getMessage();
+    assertTrue(text.startsWith("INVALID_MESSAGE") && text.contains(", field " + path + ": "), text);
+    assertFalse(text.contains("123456"), text);
   }
 
   private static String write(Object value) {

@@ -1,11 +1,15 @@
 package seriatim.client;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonEnumDefaultValue;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -17,26 +21,36 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo.Id;
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.PropertyNamingStrategies;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
-import com.google.protobuf.ByteString;
-import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
-import org.junit.jupiter.api.AfterEach;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.ExtendWith;
+import seriatim.client.admin.SubscriptionSettings;
 import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
-import seriatim.proto.v1.GetStateResponse;
-import seriatim.proto.v1.SetStateResponse;
-import seriatim.proto.v1.SubscriptionsGrpc;
-import seriatim.proto.v1.TaskResult;
+import seriatim.client.testing.SeriatimExtension;
+import seriatim.client.testing.TestBroker;
 
-class UnknownFieldsTest extends WithFakeNode {
+/** Runs each step on a real node, which merges the states. */
+@ExtendWith(SeriatimExtension.class)
+@Timeout(value = 120, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+class UnknownFieldsTest {
   record Count(int n) {}
 
   record Node(
@@ -111,81 +125,87 @@ class UnknownFieldsTest extends WithFakeNode {
     }
   }
 
-  private static final Serde<Count> COUNT = JsonSerde.keepUnknownFields(Count.class);
+  record Line(String sku, int count) {}
+
+  record Numbered(long id, int count) {}
+
+  enum Status {
+    OPEN,
+    @JsonEnumDefaultValue
+    OTHER
+  }
+
+  record Ticket(Status status, int n) {}
+
+  static final class Legacy {
+    public long cents;
+
+    public void setEuros(long euros) {
+      cents = 100 * euros;
+    }
+  }
+
+  record Wide(int n, Integer x) {}
+
+  record Token(int n, String token) {
+    Token {
+      token = token == null ? UUID.randomUUID().toString() : token;
+    }
+  }
+
+  private record Step(Worker.Handler handler, CompletableFuture<String> failure) {}
+
+  private static final Serde<Count> COUNT = JsonSerde.of(Count.class);
+  private static final Serde<List<Line>> LINES = JsonSerde.of(new TypeReference<>() {});
   private static final List<String> UNKNOWN =
       List.of("null", "-0.0", "1.10", "1e400", "123456789012345678901", "'é'", "[{'n':1}]", "{}");
 
-  private final LoggedWarnings warnings = new LoggedWarnings();
-  private volatile Worker.Handler handler;
-  private FakeNode.Work work;
-  private long tasks;
+  /** By group. */
+  private static final Map<String, Step> STEPS = new ConcurrentHashMap<>();
 
-  @AfterEach
-  void stopCollecting() {
-    warnings.close();
+  private static TestBroker broker;
+  private static SeriatimClient client;
+  private static Producer producer;
+
+  @BeforeAll
+  static void startWorker(TestBroker shared) {
+    var failures =
+        new Telemetry() {
+          @Override
+          public void process(Task task, Worker.Handler handler) throws Exception {
+            try {
+              handler.handle(task);
+            } catch (RuntimeException error) {
+              STEPS.get(task.group()).failure.complete(error.getMessage());
+              throw error;
+            }
+          }
+        };
+    broker = shared;
+    client = SeriatimClient.builder(broker.endpoint()).telemetry(failures).build();
+    client.admin().createTopic("t");
+    client.admin().createSubscription("t", "s", new SubscriptionSettings().steps(true));
+    producer = client.producer();
+    broker.attach(
+        client
+            .worker("t", "s")
+            .start(
+                task -> {
+                  if (task.message().sequence() == 1) {
+                    task.replaceState(Serde.string(), task.message().text());
+                  } else {
+                    STEPS.get(task.group()).handler.handle(task);
+                  }
+                }));
+  }
+
+  @AfterAll
+  static void closeClient() {
+    client.close();
   }
 
   @Test
-  void followsAMapKeyThatIsSpelledAnew() throws Exception {
-    var type = new TypeReference<Map<Instant, Count>>() {};
-    var keeping = JsonSerde.keepUnknownFields(type);
-    String stored = "{'2024-01-01T00:00:00.000Z':{'n':1,'x':2}}";
-    assertEquals("{'2024-01-01T00:00:00Z':{'n':1,'x':2}}", pass(keeping, stored));
-    assertEquals(
-        "{'1970-01-01T00:00:00Z':{'n':1}}",
-        step(stored, task -> task.setState(keeping, Map.of(Instant.EPOCH, new Count(1)))));
-    assertEquals(List.of(), warnings.with("drops"));
-    assertEquals("{'2024-01-01T00:00:00Z':{'n':1}}", pass(JsonSerde.of(type), stored));
-    assertEquals(1, warnings.with("$.*.x").size());
-  }
-
-  @Test
-  void warnsOfAFieldThatAWrapperOfTheSerdeDrops() throws Exception {
-    Serde<Count> framed =
-        Serde.of(COUNT, bytes -> COUNT.deserialize(Arrays.copyOfRange(bytes, 1, bytes.length)));
-    assertEquals("{'n':1}", pass(framed, "#{'n':1}"));
-    step("#{'n':1,'x':2}", task -> task.replaceState(framed, task.state(framed).orElseThrow()));
-    assertEquals(List.of(), warnings.with("drops"));
-    assertEquals("{'n':1}", pass(framed, "#{'n':1,'x':2}"));
-    assertEquals(1, warnings.with("$.x").size());
-  }
-
-  @Test
-  void keepsThoseOfTheLastSpellingOfAKey() throws Exception {
-    var serde = JsonSerde.keepUnknownFields(new TypeReference<Map<Integer, Count>>() {});
-    assertEquals("{'1':{'n':2,'y':2}}", pass(serde, "{'1':{'n':1,'x':1},'01':{'n':2,'y':2}}"));
-    assertEquals(1, warnings.with("$.*.x").size());
-  }
-
-  @Test
-  void warnsOnceOfAFieldThatACorrectionDrops() throws Exception {
-    for (String stored : List.of("{'n':'bad','x':1}", "{'x':2}", "{'y':", "", "refused")) {
-      var corrected =
-          FakeNode.async(
-              () -> {
-                client.admin().setState("t", "s", "g", COUNT, new Count(2));
-                return "done";
-              });
-      var read = node.next(SubscriptionsGrpc.getGetStateMethod());
-      if (stored.equals("refused")) {
-        read.refuse("PERMISSION_DENIED");
-      } else {
-        read.reply(
-            GetStateResponse.newBuilder()
-                .setState(ByteString.copyFromUtf8(stored.replace("'", "\"")))
-                .build());
-      }
-      var write = node.next(SubscriptionsGrpc.getSetStateMethod());
-      assertEquals("{\"n\":2}", write.request().getState().toStringUtf8());
-      write.reply(SetStateResponse.getDefaultInstance());
-      corrected.get();
-    }
-    assertEquals(1, warnings.with("Admin.setState").size());
-    assertEquals(1, warnings.with("$.x").size());
-  }
-
-  @Test
-  void keepsThemInEachKindOfType() throws Exception {
+  void keepsThemInEachKindOfType() {
     assertKept(Count.class, "{'n':1,'x':2}");
     assertKept(Base.class, "{'n':1,'x':2}");
     assertKept(Built.class, "{'count':{'n':1,'x':2},'y':3}");
@@ -194,8 +214,7 @@ class UnknownFieldsTest extends WithFakeNode {
     assertKept(Wrapped.class, "{'v':{'card':{'n':1,'x':2}}}");
     assertKept(External.class, "{'v':{'n':1,'x':2},'kind':'card'}");
     assertKept(Deduced.class, "{'v':{'n':1,'x':2}}");
-    var generic =
-        JsonSerde.keepUnknownFields(new TypeReference<Box<Map<Long, Optional<Payment>>>>() {});
+    var generic = JsonSerde.of(new TypeReference<Box<Map<Long, Optional<Payment>>>>() {});
     assertEquals(
         "{'v':{'7':{'type':'card','n':1,'x':2}}}",
         pass(generic, "{'v':{'7':{'x':2,'n':1,'type':'card'}}}"));
@@ -203,45 +222,144 @@ class UnknownFieldsTest extends WithFakeNode {
         JsonSerde.newMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
     assertEquals(
         "{'total_cents':1,'x':2}",
-        pass(JsonSerde.keepUnknownFields(Account.class, mapper), "{'x':2,'total_cents':1}"));
-    assertEquals(List.of(), warnings.with("field"));
+        pass(JsonSerde.of(Account.class, mapper), "{'x':2,'total_cents':1}"));
   }
 
   @Test
-  void bringsNothingBackThatTheTypeDeclares() throws Exception {
-    assertEquals(
-        "{'now':{'n':1,'x':2}}",
-        pass(JsonSerde.keepUnknownFields(Aliased.class), "{'old':{'n':1,'x':2}}"));
-    var beans = JsonSerde.keepUnknownFields(Bean.class);
-    assertEquals(
-        "{'n':0,'x':2}",
-        step(
-            "{'n':1,'in_n':1,'secret':'s','retired':1,'computed':'c','x':2}",
-            task -> task.setState(beans, new Bean())));
-    assertEquals(
-        "{}",
-        step(
-            "{'x':2}", task -> task.setState(JsonSerde.keepUnknownFields(Open.class), new Open())));
+  @SuppressWarnings("deprecation")
+  void takesTheDeprecatedFactoryForThePlainOne() {
+    assertEquals(COUNT, JsonSerde.keepUnknownFields(Count.class));
   }
 
   @Test
-  void keepsNothingForAnotherType() throws Exception {
-    var payments = JsonSerde.keepUnknownFields(Payment.class);
+  void keepsThoseOfEachLineOfAList() {
+    String a = "{'sku':'a','count':1,'x':1}";
+    String b = "{'sku':'b','count':2,'x':2}";
+    String stored = "[" + a + "," + b + "]";
     assertEquals(
-        "{'type':'cash','coins':1}",
-        step("{'type':'card','n':1,'x':2}", task -> task.setState(payments, new Cash(1))));
-    var accounts = JsonSerde.keepUnknownFields(Account.class);
+        "[" + a + "," + b + ",{'sku':'c','count':1}]",
+        edit(LINES, stored, lines -> lines.add(new Line("c", 1))));
     assertEquals(
-        "{'totalCents':1}",
+        "[" + a + ",{'sku':'b','count':3,'x':2}]",
+        edit(LINES, stored, lines -> lines.set(1, new Line("b", 3))));
+    assertEquals("[" + b + "]", edit(LINES, stored, lines -> lines.remove(0)));
+    assertEquals("[" + b + "," + a + "]", edit(LINES, stored, Collections::reverse));
+  }
+
+  @Test
+  void followsTheIdsOfRecordsThatMoveAndChange() {
+    var serde = JsonSerde.of(new TypeReference<List<Numbered>>() {});
+    assertEquals(
+        "[{'id':2,'count':5,'x':2},{'id':1,'count':6,'x':1}]",
+        set(
+            serde,
+            "[{'id':1,'count':1,'x':1},{'id':2,'count':2,'x':2}]",
+            List.of(new Numbered(2, 5), new Numbered(1, 6))));
+  }
+
+  @Test
+  void failsWithThePathIfItIsUnclearWhichRecordIsLeft() {
+    String failure =
+        edit(
+            LINES,
+            "[{'sku':'a','count':1,'x':'secret'},{'sku':'a','count':1,'x':2}]",
+            lines -> lines.remove(0));
+    assertTrue(
+        failure.startsWith("INVALID_MESSAGE: the stored field [0].x would be lost"), failure);
+    assertFalse(failure.contains("secret"), failure);
+  }
+
+  @Test
+  void bringsNothingBackThatTheTypeReads() {
+    assertEquals(
+        "{'now':{'n':2},'x':2}",
+        set(JsonSerde.of(Aliased.class), "{'old':{'n':1},'x':2}", new Aliased(new Count(2))));
+    assertEquals(
+        "{'cents':501,'x':2}",
+        edit(JsonSerde.of(Legacy.class), "{'euros':5,'x':2}", legacy -> legacy.cents++));
+    assertEquals("{}", set(JsonSerde.of(Open.class), "{'x':2}", new Open()));
+    assertEquals(
+        "{'n':0,'in_n':0,'secret':'s','retired':1,'x':2}",
+        edit(
+            JsonSerde.of(Bean.class),
+            "{'n':1,'in_n':1,'secret':'s','retired':1,'x':2}",
+            bean -> {
+              bean.n = 0;
+              bean.inner.n = 0;
+            }));
+  }
+
+  @Test
+  void keepsAConstantThatTheTypeReadsAsItsDefault() {
+    var mapper =
+        JsonSerde.newMapper()
+            .enable(DeserializationFeature.READ_UNKNOWN_ENUM_VALUES_USING_DEFAULT_VALUE);
+    var tickets = JsonSerde.of(Ticket.class, mapper);
+    String stored = "{'status':'FROZEN','n':1}";
+    assertEquals("{'status':'FROZEN','n':2}", set(tickets, stored, new Ticket(Status.OTHER, 2)));
+    assertEquals("{'status':'OPEN','n':2}", set(tickets, stored, new Ticket(Status.OPEN, 2)));
+  }
+
+  @Test
+  void keepsThemWithAnyCodecThatStoresJson() {
+    assertEquals("{'n':3,'x':2}", set(Serde.of(COUNT, COUNT), "{'n':1,'x':2}", new Count(3)));
+    assertEquals(
+        "{'n':2,'x':2}",
+        step(
+            "{'n':1,'x':2}",
+            task ->
+                task.setState(
+                    COUNT::serialize,
+                    new Count(task.state(COUNT::deserialize).orElseThrow().n + 1))));
+  }
+
+  @Test
+  void storesOtherBytesAsTheyAreGiven() {
+    Serde<Count> framed =
+        Serde.of(COUNT, bytes -> COUNT.deserialize(Arrays.copyOfRange(bytes, 1, bytes.length)));
+    assertEquals("{'n':1}", pass(framed, "[{'n':1,'x':2}"));
+    assertEquals("{'n':3}", set(Serde.string(), "{'n':1,'x':2}", "{\"n\":3}"));
+    assertEquals(
+        "[]",
+        step(
+            "{'n':1,'x':2}",
+            task -> {
+              task.state(COUNT);
+              task.setState((String text) -> text.getBytes(UTF_8), "[]");
+            }));
+  }
+
+  @Test
+  void keepsThoseThatTheStepHasNotSeenWhenItChangesTheType() {
+    var accounts = JsonSerde.of(Account.class);
+    assertEquals(
+        "{'totalCents':1,'x':2}",
         step(
             "{'n':1,'x':2}",
             task -> task.setState(accounts, new Account(task.state(COUNT).orElseThrow().n))));
-    assertEquals(1, warnings.with("field").size());
-    assertEquals(1, warnings.with("$.x").size());
   }
 
   @Test
-  void keepsThemOverSeveralSetsButNotOverAClearOrAReplace() throws Exception {
+  void keepsThoseThatOnlyAnotherSerdeHasRead() {
+    var wide = JsonSerde.of(Wide.class);
+    assertEquals(
+        "{'n':2,'x':2}",
+        step(
+            "{'n':1,'x':2}",
+            task -> task.setState(COUNT, new Count(task.state(wide).orElseThrow().x))));
+    assertEquals(
+        "{'n':4,'x':2,'y':3}",
+        step(
+            "{'n':1,'x':2,'y':3}",
+            task -> {
+              task.setState(COUNT, new Count(3));
+              Wide seen = task.state(wide).orElseThrow();
+              task.setState(wide, new Wide(seen.n + 1, seen.x));
+            }));
+  }
+
+  @Test
+  void keepsThemOverSeveralSetsButNotOverAClearOrAReplace() {
     Map<Worker.Handler, String> results =
         Map.of(
             task -> task.setState(COUNT, new Count(2)),
@@ -250,58 +368,81 @@ class UnknownFieldsTest extends WithFakeNode {
             "{'n':3}",
             Task::clearState,
             "{'n':3}");
-    for (var first : results.keySet()) {
-      assertEquals(
-          results.get(first),
-          step(
-              "{'n':1,'x':2}",
-              task -> {
-                first.handle(task);
-                task.setState(COUNT, new Count(3));
-              }));
-    }
-    assertEquals(List.of(), warnings.with("field"));
+    results.forEach(
+        (first, expected) ->
+            assertEquals(
+                expected,
+                step(
+                    "{'n':1,'x':2}",
+                    task -> {
+                      first.handle(task);
+                      task.setState(COUNT, new Count(3));
+                    })));
   }
 
   @Test
-  void keepsOneThatHasThePlaceOfADeclaredField() throws Exception {
-    assertEquals("{'n':3,'x':2}", step("{'x':2}", task -> task.setState(COUNT, new Count(3))));
+  void keepsThemThroughAChainOfStepsInOneTask() {
+    String group = groupWith("{'n':0,'x':2}");
+    var wires = ConcurrentHashMap.newKeySet();
+    Worker.Handler count =
+        task -> {
+          wires.add(task.wire.getId());
+          task.setState(COUNT, new Count(task.state(COUNT).orElseThrow().n + 1));
+        };
+    assertEquals("{'n':50,'x':2}", run(group, 50, count));
+    assertTrue(wires.size() < 50, "no task had several steps");
   }
 
   @Test
-  void overwritesAStateThatItCannotRead() throws Exception {
-    for (String stored : List.of("text", " ", "[1]", "7", "{'x':", "null")) {
+  void mergesAfterAHandlerThatLeavesAnInterrupt() {
+    assertEquals(
+        "{'n':3,'x':2}",
+        step(
+            "{'n':1,'x':2}",
+            task -> {
+              task.setState(COUNT, new Count(3));
+              Thread.currentThread().interrupt();
+            }));
+  }
+
+  @Test
+  void overwritesAnUnreadStateOnlyIfNoFieldIsLost() {
+    assertEquals(
+        "{'n':3,'x':2}", step("{'n':1,'x':2}", task -> task.setState(COUNT, new Count(3))));
+    for (String stored : List.of("text", " ", "7", "{'x':", "null")) {
       assertEquals("{'n':3}", step(stored, task -> task.setState(COUNT, new Count(3))));
     }
+    String failure = step("{'x':2}", task -> task.setState(COUNT, new Count(3)));
+    assertTrue(failure.matches("the state is unreadable: .*field n.*use replaceState"), failure);
   }
 
   @Test
-  void warnsOnceWithoutTheOptionAndNamesNoData() throws Exception {
-    for (int i = 0; i < 2; i++) {
-      var serde = JsonSerde.of(new TypeReference<Map<String, Count>>() {});
-      assertEquals("{'secret':{'n':1}}", pass(serde, "{'secret':{'n':1,'x':'secret'}}"));
-    }
-    assertEquals(1, warnings.with("keepUnknownFields").size());
-    assertEquals(1, warnings.with("$.*.x").size());
-    assertEquals(List.of(), warnings.with("secret"));
+  void storesAGeneratedDefaultThatAStepOnlyReads() {
+    var tokens = JsonSerde.of(Token.class);
+    var seen = new AtomicReference<String>();
+    String stored = step("{'n':1,'x':2}", task -> seen.set(task.state(tokens).orElseThrow().token));
+    assertEquals("{'n':1,'token':'" + seen.get() + "','x':2}", stored);
+    assertEquals("{'n':1}", step("{'n':1}", task -> task.state(JsonSerde.of(Wide.class))));
   }
 
   @Test
-  void warnsOfThoseInsideAnArray() throws Exception {
-    var serde = JsonSerde.keepUnknownFields(new TypeReference<Box<List<Count>>>() {});
-    assertEquals("{'v':[{'n':1},{'n':2}]}", pass(serde, "{'v':[{'n':1},{'n':2,'x':2}]}"));
-    assertEquals(1, warnings.with("$.v[].x").size());
+  void keepsThemInACorrectionUnlessItIsARepair() {
+    Map.of("{'n':1,'x':2}", "{'n':3,'x':2}", "{'n':'bad','x':2}", "{'n':3}", "{'y':", "{'n':3}")
+        .forEach(
+            (stored, expected) -> {
+              String group = groupWith(stored);
+              broker.drain();
+              client.admin().setState("t", "s", group, COUNT, new Count(3));
+              assertEquals(expected, stateOf(group));
+            });
   }
 
   @Test
-  void keepsExactlyThoseOfTheRemainingObjectsInRandomStates() throws Exception {
-    var nodes = JsonSerde.keepUnknownFields(Node.class);
+  void keepsExactlyThoseOfTheRemainingObjectsInRandomStates() {
+    var nodes = JsonSerde.of(Node.class);
     for (int seed = 0; seed < 100; seed++) {
       Change change = change(new Random(seed), 3);
-      assertEquals(
-          change.expected,
-          step(change.stored, task -> task.setState(nodes, change.next)),
-          "seed " + seed);
+      assertEquals(change.expected, set(nodes, change.stored, change.next), "seed " + seed);
     }
   }
 
@@ -328,25 +469,55 @@ class UnknownFieldsTest extends WithFakeNode {
             + end);
   }
 
-  private void assertKept(Class<?> type, String stored) throws Exception {
-    assertEquals(stored, pass(JsonSerde.keepUnknownFields(type), stored), type.getName());
+  private static void assertKept(Class<?> type, String stored) {
+    assertEquals(stored, pass(JsonSerde.of(type), stored), type.getName());
   }
 
-  private <S> String pass(Serde<S> serde, String stored) throws Exception {
-    return step(stored, task -> task.setState(serde, task.state(serde).orElseThrow()));
+  private static <S> String pass(Serde<S> serde, String stored) {
+    return edit(serde, stored, state -> {});
   }
 
-  /** Returns the next state, or the reason of a failure. */
-  private String step(String stored, Worker.Handler next) throws Exception {
-    handler = next;
-    if (work == null) {
-      client.worker("t", "s").start(task -> handler.handle(task));
-      work = node.nextStream();
-    }
-    work.give(
-        FakeNode.task(++tasks, "g", 1)
-            .setState(ByteString.copyFromUtf8(stored.replace("'", "\""))));
-    TaskResult result = work.next().getResults(0);
-    return result.getReason() + result.getEffects().getState().toStringUtf8().replace("\"", "'");
+  private static <S> String edit(Serde<S> serde, String stored, Consumer<S> change) {
+    return step(
+        stored,
+        task -> {
+          S state = task.state(serde).orElseThrow();
+          change.accept(state);
+          task.setState(serde, state);
+        });
+  }
+
+  private static <S> String set(Serde<S> serde, String stored, S next) {
+    return step(
+        stored,
+        task -> {
+          task.state(serde);
+          task.setState(serde, next);
+        });
+  }
+
+  private static String step(String stored, Worker.Handler handler) {
+    return run(groupWith(stored), 1, handler);
+  }
+
+  private static String groupWith(String stored) {
+    String group = UUID.randomUUID().toString();
+    producer.send(SendRequest.of("t", group, Message.of(stored.replace("'", "\"")))).join();
+    return group;
+  }
+
+  /** Returns the next state, or the text of the first failure. */
+  private static String run(String group, int steps, Worker.Handler handler) {
+    var step = new Step(handler, new CompletableFuture<>());
+    STEPS.put(group, step);
+    producer
+        .send(SendRequest.of("t", group, Collections.nCopies(steps, Message.of("step"))))
+        .join();
+    broker.drain();
+    return step.failure.getNow(stateOf(group));
+  }
+
+  private static String stateOf(String group) {
+    return client.admin().state("t", "s", group, Serde.string()).orElseThrow().replace("\"", "'");
   }
 }

@@ -73,8 +73,7 @@ final class Deposits {
 
   private static <A extends Account<A>> Map<String, ?> handleOne(
       SeriatimClient client, Command command, Class<A> type) {
-    Serde<A> accounts =
-        command.keepUnknownFields() ? JsonSerde.keepUnknownFields(type) : JsonSerde.of(type);
+    Serde<A> accounts = JsonSerde.of(type);
     var deposits = new Topic<>(command.topic(), JsonSerde.of(Deposit.class));
     var handled = new CompletableFuture<Void>();
     try (Worker worker =

@@ -128,7 +128,7 @@ final class Handlers implements Worker.Handler {
       task.clearState();
     } else if (command.replaces()) {
       task.replaceState(
-          JsonSerde.keepUnknownFields(Command.Counter.class),
+          JsonSerde.of(Command.Counter.class),
           Lines.JSON.fromJson(command.state(), Command.Counter.class));
     } else if (command.state() != null) {
       task.setState(serde, command.state());

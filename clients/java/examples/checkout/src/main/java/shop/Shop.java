@@ -18,7 +18,7 @@ import seriatim.client.serde.Serde;
 final class Shop {
   static final Topic<Event> CUSTOMERS = new Topic<>("customers", JsonSerde.of(Event.class));
   static final String CHECKOUT = "checkout";
-  static final Serde<Customer> STATE = JsonSerde.keepUnknownFields(Customer.class);
+  static final Serde<Customer> STATE = JsonSerde.of(Customer.class);
   static final Serde<Answer> ANSWER = JsonSerde.of(Answer.class);
 
   /** Each open order takes a timer and a part of the state, and both have limits. */

@@ -1,7 +1,6 @@
 package seriatim.client.admin;
 
 import com.google.protobuf.ByteString;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -9,7 +8,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import seriatim.client.ErrorCode;
 import seriatim.client.SeriatimException;
-import seriatim.client.internal.StateSerde;
+import seriatim.client.internal.StateCodec;
 import seriatim.client.internal.Transport;
 import seriatim.client.internal.Values;
 import seriatim.client.internal.Warnings;
@@ -185,7 +184,7 @@ public final class Admin extends AdminCalls {
     return state.length == 0 ? Optional.empty() : Optional.of(Values.decode(deserializer, state));
   }
 
-  /** Replaces the state of a group. */
+  /** Corrects the state of a group, and keeps the stored fields that its type does not read. */
   public <S> void setState(
       String topic, String subscription, String group, Serializer<? super S> serializer, S state) {
     setState(topic, subscription, group, serializer, state, new SetStateOptions());
@@ -193,7 +192,8 @@ public final class Admin extends AdminCalls {
 
   /**
    * Corrects the state of a group. Give the head's sequence if the new state derives from the old.
-   * It stores exactly this value. With a JsonSerde, it warns of each unknown field that it drops.
+   * A JSON state keeps the stored fields that the serde does not read. If the serde can't read the
+   * stored state, the call stores exactly this value.
    */
   public <S> void setState(
       String topic,
@@ -203,31 +203,26 @@ public final class Admin extends AdminCalls {
       S state,
       SetStateOptions options) {
     ByteString written = Values.encode(serializer, state);
-    List<String> dropped =
-        serializer instanceof StateSerde serde
-            ? droppedFields(topic, subscription, group, serde, written)
-            : List.of();
-    setState(topic, subscription, group, written.toByteArray(), options);
-    for (String path : dropped) {
-      warnings.warnOnce(
-          topic
-              + "/"
-              + subscription
-              + ": Admin.setState has dropped the stored field "
-              + path
-              + ", which its type does not declare; keepUnknownFields applies only to steps,"
-              + " so declare the field or use a JsonNode");
+    StateCodec codec = StateCodec.of(serializer);
+    if (codec != null && StateCodec.mayBeJson(written)) {
+      ByteString stored = intactState(topic, subscription, group);
+      Object value = StateCodec.mayBeJson(stored) ? codec.read(stored) : null;
+      if (value != null) {
+        written = codec.merge(stored, codec.rewrite(value), written, transport::merge);
+      }
     }
+    setState(topic, subscription, group, written.toByteArray(), options);
   }
 
-  private List<String> droppedFields(
-      String topic, String subscription, String group, StateSerde serde, ByteString written) {
+  /** A correction also repairs a damaged state, so that counts as none. */
+  private ByteString intactState(String topic, String subscription, String group) {
     try {
-      byte[] stored = new Admin(transport.brief()).getState(topic, subscription, group).state();
-      return serde.droppedFields(ByteString.copyFrom(stored), written);
-    } catch (IOException | RuntimeException unreadable) {
-      // A correction also repairs a state that nobody can read.
-      return List.of();
+      return ByteString.copyFrom(getState(topic, subscription, group).state());
+    } catch (SeriatimException error) {
+      if (error.errorCode() != ErrorCode.RECORDS_DAMAGED) {
+        throw error;
+      }
+      return ByteString.EMPTY;
     }
   }
 

@@ -2,6 +2,8 @@ package seriatim.client.internal;
 
 import io.grpc.MethodDescriptor;
 import java.util.stream.Stream;
+import seriatim.proto.v1.MergedState;
+import seriatim.proto.v1.StateMerge;
 
 /** Makes calls with a client's connections, credentials and fail-over. */
 public interface Transport {
@@ -11,8 +13,6 @@ public interface Transport {
   /** Makes a call that changes nothing, and whose answer is a stream. */
   <Q, R> Stream<R> stream(MethodDescriptor<Q, R> method, Q request);
 
-  /** Returns a transport for calls whose answer is not worth a long wait. */
-  default Transport brief() {
-    return this;
-  }
+  /** Runs one merge of MergeStates, in a call that it may share with others. */
+  MergedState merge(StateMerge merge);
 }

@@ -5,7 +5,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /** Logs each warning once. It is thread-safe. */
 public final class Warnings {
-  /** Stored data can have any number of field names. Further texts are left out. */
+  /** Further texts are left out. */
   private static final int TEXTS_MAX = 256;
 
   private final Set<String> logged = ConcurrentHashMap.newKeySet();

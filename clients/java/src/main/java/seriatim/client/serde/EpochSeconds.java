@@ -11,7 +11,9 @@ import java.util.Objects;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Warns if Jackson takes a number for seconds since 1970 that must have a smaller unit. */
+/**
+ * Refuses a number that Jackson takes for seconds since 1970, but that must have a smaller unit.
+ */
 record EpochSeconds(Class<?> type) implements PreparingDeserializer.Rule {
   /** As seconds, this is in the year 5138. As milliseconds, it is in 1973. */
   private static final double SECONDS_MAX = 1e11;
@@ -23,14 +25,11 @@ record EpochSeconds(Class<?> type) implements PreparingDeserializer.Rule {
   @Override
   public JsonParser prepare(
       JsonParser parser, DeserializationContext context, BeanProperty property) throws IOException {
-    if (Losses.areWatched(context)
-        && isNumber(parser)
+    if (isNumber(parser)
         && Math.abs(Double.parseDouble(parser.getText())) >= SECONDS_MAX
         && readsSeconds(parser, context, property)) {
-      Losses.warn(
-          context,
-          property,
-          "a time that looks like milliseconds is read as seconds; declare a long");
+      throw new InexactValue(
+          "a time that looks like milliseconds would be read as seconds; declare a long");
     }
     return parser;
   }
@@ -46,10 +45,7 @@ record EpochSeconds(Class<?> type) implements PreparingDeserializer.Rule {
 
   private boolean readsSeconds(
       JsonParser parser, DeserializationContext context, BeanProperty property) throws IOException {
-    JsonFormat.Value format =
-        property == null
-            ? context.getDefaultPropertyFormat(type)
-            : property.findPropertyFormat(context.getConfig(), type);
+    JsonFormat.Value format = Formats.of(type, context, property);
     if (parser.hasToken(JsonToken.VALUE_STRING) && format.hasPattern()) {
       return false;
     }

@@ -32,7 +32,7 @@ final class FiniteNumbers extends JsonGeneratorDelegate {
 
   private static void requireFinite(double number) throws IOException {
     if (!Double.isFinite(number)) {
-      throw new IOException("JSON has no " + number);
+      throw new InexactValue("JSON has no NaN or infinity; use null or a text");
     }
   }
 }

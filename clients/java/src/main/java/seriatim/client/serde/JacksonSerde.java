@@ -1,34 +1,26 @@
 package seriatim.client.serde;
 
 import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JavaType;
 import com.fasterxml.jackson.databind.JsonMappingException;
-import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import com.fasterxml.jackson.databind.exc.InvalidDefinitionException;
 import com.fasterxml.jackson.databind.exc.MismatchedInputException;
 import com.fasterxml.jackson.databind.exc.ValueInstantiationException;
-import com.google.protobuf.ByteString;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.reflect.Field;
+import java.lang.reflect.Modifier;
 import java.lang.reflect.Type;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
-import seriatim.client.ErrorCode;
 import seriatim.client.PostponeException;
-import seriatim.client.SeriatimException;
 import seriatim.client.internal.StateSerde;
+import seriatim.client.internal.UnreadableTypeException;
 import seriatim.client.internal.Values;
-import seriatim.client.internal.WrappedJson;
 
 /** The serde that {@link JsonSerde} creates. */
 final class JacksonSerde<T> implements Serde<T>, StateSerde {
@@ -38,36 +30,22 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
   private final JavaType type;
   private final ObjectWriter writer;
   private final ObjectReader reader;
+  private final ObjectMapper mapper;
 
-  /** Reads back what is written, and warns of nothing. */
-  private final ObjectReader checker;
-
-  private final boolean keepsUnknownFields;
-  private final Shape.Lazy shape;
-
-  JacksonSerde(Type declared, ObjectMapper mapper, boolean keepsUnknownFields) {
-    boolean isJson = JsonFactory.FORMAT_NAME_JSON.equals(mapper.getFactory().getFormatName());
-    if (keepsUnknownFields && !isJson) {
-      throw new IllegalArgumentException("keepUnknownFields needs a mapper for JSON");
-    }
+  JacksonSerde(Type declared, ObjectMapper mapper) {
     this.type = mapper.constructType(declared);
-    this.writer = mapper.writerFor(type).withAttribute(Losses.class, type);
-    this.checker = mapper.readerFor(type);
-    this.reader = checker.withAttribute(Losses.class, type);
-    this.keepsUnknownFields = keepsUnknownFields;
-    this.shape = new Shape.Lazy(() -> isJson ? new Shapes(mapper).ofRoot(type) : Shape.OPAQUE);
+    this.writer = mapper.writerFor(type);
+    this.reader = mapper.readerFor(type);
+    this.mapper = mapper;
   }
 
   @Override
   public byte[] serialize(T value) throws IOException {
-    var buffer = new ByteArrayOutputStream();
-    try (var out = new FiniteNumbers(writer.createGenerator(buffer))) {
-      writer.writeValue(out, value);
-    }
-    byte[] bytes = buffer.toByteArray();
-    WrappedJson.note(this, bytes);
+    byte[] bytes = rewrite(value);
     try {
-      Losses.checkSubclass(type, value, read(checker, bytes));
+      requireSameClass(value, read(bytes));
+    } catch (InexactValue error) {
+      throw new IOException(error.getOriginalMessage());
     } catch (IOException error) {
       throw new IOException("its JSON can't be read back: " + error.getMessage(), error);
     } catch (PostponeException passing) {
@@ -83,8 +61,7 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
 
   @Override
   public T deserialize(byte[] bytes) throws IOException {
-    T value = read(reader, bytes);
-    WrappedJson.note(this, bytes);
+    T value = read(bytes);
     // Go writes an empty slice or map as null.
     if (value == null && type.isContainerType()) {
       return reader.readValue(
@@ -94,81 +71,61 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
   }
 
   @Override
-  public Type type() {
-    return type;
+  public boolean isJson() {
+    return JsonFactory.FORMAT_NAME_JSON.equals(mapper.getFactory().getFormatName());
   }
 
   @Override
-  public ByteString carryOver(
-      ByteString stored, ByteString written, StateSerde writer, Consumer<String> warn) {
-    boolean keeps = writer == this && keepsUnknownFields;
-    try {
-      if (!mayLoseFields(stored.toByteArray(), written)) {
-        return written;
-      }
-      JsonNode next = ExactTree.read(reader, written);
-      boolean isChanged =
-          UnknownFields.carryOver(
-              shape.get(),
-              ExactTree.read(reader, stored),
-              next,
-              keeps,
-              (path, remedy) ->
-                  warn.accept(
-                      "a step drops the stored field "
-                          + path
-                          + ", which its type does not declare; "
-                          + remedy));
-      return isChanged ? ExactTree.write(next) : written;
-    } catch (JsonParseException notJson) {
-      return written;
-    } catch (IOException | RuntimeException error) {
-      // The error's text can quote the data.
-      String problem = "the state's unknown fields can't be found: " + error.getClass().getName();
-      if (keeps) {
-        throw new SeriatimException(
-            ErrorCode.INVALID_MESSAGE,
-            problem + "; to drop them, use replaceState",
-            (Throwable) null);
-      }
-      warn.accept(problem);
-      return written;
+  public byte[] rewrite(Object value) throws IOException {
+    var buffer = new ByteArrayOutputStream();
+    try (var out = new FiniteNumbers(writer.createGenerator(buffer))) {
+      writer.writeValue(out, value);
+    } catch (InexactValue error) {
+      throw withoutData(error);
     }
+    return buffer.toByteArray();
+  }
+
+  /** A handler may create its serde anew for each call. */
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof JacksonSerde<?> serde
+        && type.equals(serde.type)
+        && mapper == serde.mapper;
   }
 
   @Override
-  public List<String> droppedFields(ByteString stored, ByteString written) throws IOException {
-    var paths = new ArrayList<String>();
-    if (mayLoseFields(stored.toByteArray(), written)) {
-      UnknownFields.carryOver(
-          shape.get(),
-          ExactTree.read(reader, stored),
-          ExactTree.read(reader, written),
-          false,
-          (path, remedy) -> paths.add(path));
-    }
-    return paths;
+  public int hashCode() {
+    return type.hashCode();
   }
 
-  private boolean mayLoseFields(byte[] stored, ByteString written) throws IOException {
-    if (shape.get() == Shape.OPAQUE || Outline.isSame(stored, written.toByteArray())) {
-      return false;
+  /** Jackson writes only the fields of the serde's own class, unless that has a tag. */
+  private void requireSameClass(Object value, Object readBack) throws InexactValue {
+    if (readBack == null || !type.hasRawClass(readBack.getClass()) || type.isContainerType()) {
+      return;
     }
-    try (JsonParser parser = reader.createParser(stored)) {
-      JsonToken first = parser.nextToken();
-      return first != null && first.isStructStart() && UnknownFields.mayExist(parser, shape.get());
+    Class<?> subclass =
+        type.getRawClass().isInstance(value) ? value.getClass() : type.getRawClass();
+    for (; !type.hasRawClass(subclass); subclass = subclass.getSuperclass()) {
+      for (Field field : subclass.getDeclaredFields()) {
+        if (!field.isSynthetic()
+            && (field.getModifiers() & (Modifier.STATIC | Modifier.TRANSIENT)) == 0) {
+          throw new InexactValue(
+              "field %s of the subclass %s would be lost; add @JsonTypeInfo to %s"
+                  .formatted(field.getName(), subclass.getName(), type.toCanonical()));
+        }
+      }
     }
   }
 
-  private static <T> T read(ObjectReader reader, byte[] bytes) throws IOException {
+  private T read(byte[] bytes) throws IOException {
     try {
       return reader.readValue(bytes);
     } catch (InvalidDefinitionException error) {
-      throw new IllegalStateException(
-          "Jackson can't read this type: " + error.getOriginalMessage());
+      throw new UnreadableTypeException(error.getOriginalMessage());
     } catch (JsonProcessingException error) {
       throwIfPassing(error);
-      throw withoutData(error, reader);
+      throw withoutData(error);
     }
   }
 
@@ -194,13 +151,16 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
   }
 
   /** Jackson's text quotes the data, and would reach logs and operators. */
-  private static IOException withoutData(JsonProcessingException error, ObjectReader reader) {
-    String text = error.getClass().getSimpleName() + " for " + reader.getValueType().toCanonical();
+  private IOException withoutData(JsonProcessingException error) {
+    String text = error.getClass().getSimpleName() + " for " + type.toCanonical();
     if (error instanceof JsonMappingException mapping && !mapping.getPath().isEmpty()) {
       text +=
           mapping.getPath().stream()
               .map(JacksonSerde::nameOf)
               .collect(Collectors.joining(".", ", field ", ""));
+    }
+    if (error instanceof InexactValue) {
+      return new IOException(text + ": " + error.getOriginalMessage());
     }
     if (error.getLocation() != null) {
       text += ", at " + error.getLocation().offsetDescription();

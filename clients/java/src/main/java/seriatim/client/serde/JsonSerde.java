@@ -13,6 +13,7 @@ import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.type.LogicalType;
 import java.math.BigDecimal;
+import java.math.BigInteger;
 import java.util.List;
 
 /** Creates serdes for JSON. Add {@code com.fasterxml.jackson.core:jackson-databind} to use them. */
@@ -23,8 +24,9 @@ public final class JsonSerde {
 
   /**
    * Returns the serde of a class. It ignores unknown fields, and finds Jackson's modules. It
-   * refuses a value of another type, a record that lacks a primitive field, NaN and infinity. It
-   * reads back what it writes, so a value that it can't read is never stored.
+   * refuses a value of another type, a record that lacks a primitive field, NaN, infinity, and a
+   * number or time that its field would change. It reads back what it writes, so a value that it
+   * can't read is never stored.
    */
   public static <T> Serde<T> of(Class<T> type) {
     return of(type, MAPPER);
@@ -37,40 +39,52 @@ public final class JsonSerde {
 
   /** Returns the serde of a class, with your own mapper. It refuses NaN and infinity too. */
   public static <T> Serde<T> of(Class<T> type, ObjectMapper mapper) {
-    return new JacksonSerde<>(type, mapper, false);
+    return new JacksonSerde<>(type, mapper);
   }
 
   /** Returns the serde of a generic type, with your own mapper. It refuses NaN and infinity too. */
   public static <T> Serde<T> of(TypeReference<T> type, ObjectMapper mapper) {
-    return new JacksonSerde<>(type.getType(), mapper, false);
+    return new JacksonSerde<>(type.getType(), mapper);
   }
 
   /**
-   * Returns a serde for a state, which otherwise works like {@link #of(Class)}. With it, {@link
-   * seriatim.client.Task#setState} puts back each stored field that the type does not declare. The
-   * field's object must still be at the same path, and of the same type. Nothing inside an array is
-   * put back. Pass this serde itself to the task, and no wrapper of it.
+   * Does what {@code of} does.
+   *
+   * @deprecated Each serde keeps the unknown fields of a state.
    */
+  @Deprecated
   public static <T> Serde<T> keepUnknownFields(Class<T> type) {
-    return keepUnknownFields(type, MAPPER);
-  }
-
-  /** Does what {@link #keepUnknownFields(Class)} does, for a generic type. */
-  public static <T> Serde<T> keepUnknownFields(TypeReference<T> type) {
-    return keepUnknownFields(type, MAPPER);
+    return of(type);
   }
 
   /**
-   * Does what {@link #keepUnknownFields(Class)} does, with your own mapper. The mapper must read
-   * JSON, and must not fail on unknown properties.
+   * Does what {@code of} does.
+   *
+   * @deprecated Each serde keeps the unknown fields of a state.
    */
-  public static <T> Serde<T> keepUnknownFields(Class<T> type, ObjectMapper mapper) {
-    return new JacksonSerde<>(type, mapper, true);
+  @Deprecated
+  public static <T> Serde<T> keepUnknownFields(TypeReference<T> type) {
+    return of(type);
   }
 
-  /** Does what {@link #keepUnknownFields(Class, ObjectMapper)} does, for a generic type. */
+  /**
+   * Does what {@code of} does.
+   *
+   * @deprecated Each serde keeps the unknown fields of a state.
+   */
+  @Deprecated
+  public static <T> Serde<T> keepUnknownFields(Class<T> type, ObjectMapper mapper) {
+    return of(type, mapper);
+  }
+
+  /**
+   * Does what {@code of} does.
+   *
+   * @deprecated Each serde keeps the unknown fields of a state.
+   */
+  @Deprecated
   public static <T> Serde<T> keepUnknownFields(TypeReference<T> type, ObjectMapper mapper) {
-    return new JacksonSerde<>(type.getType(), mapper, true);
+    return of(type, mapper);
   }
 
   /** Returns a new mapper with the settings of {@link #of(Class)}, as the start for your own. */
@@ -104,10 +118,12 @@ public final class JsonSerde {
     for (LogicalType type : List.of(LogicalType.Integer, LogicalType.Float, LogicalType.Boolean)) {
       mapper.coercionConfigFor(type).setCoercion(CoercionInputShape.String, CoercionAction.Fail);
     }
-    // Other languages write a decimal as text, to keep its digits.
-    mapper
-        .coercionConfigFor(BigDecimal.class)
-        .setCoercion(CoercionInputShape.String, CoercionAction.TryConvert);
+    // Other languages write these as text, to keep their digits.
+    for (Class<?> type : List.of(BigDecimal.class, BigInteger.class, Long.class, long.class)) {
+      mapper
+          .coercionConfigFor(type)
+          .setCoercion(CoercionInputShape.String, CoercionAction.TryConvert);
+    }
     return mapper;
   }
 }

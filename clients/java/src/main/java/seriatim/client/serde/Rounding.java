@@ -1,7 +1,7 @@
 package seriatim.client.serde;
 
 import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.NumberOutput;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.MathContext;
@@ -9,48 +9,50 @@ import java.math.RoundingMode;
 
 /** Tells whether a binary floating-point type changes the number at a parser's token. */
 enum Rounding {
-  /** The number may be a decimal, so each digit counts. */
-  UNTYPED(15, 15),
-  DOUBLE(15, 17),
-  FLOAT(7, 9);
+  DOUBLE(15, Double.MIN_NORMAL),
+  FLOAT(6, Float.MIN_NORMAL);
 
-  /** Numbers with at most so many digits pass without the slow comparison. */
-  private final int integerDigits;
+  /** No language needs more digits to print a double. */
+  private static final int PRINTED_DIGITS_MAX = 17;
 
-  private final int fractionDigits;
+  /** Each normal number with at most so many digits comes back as it was. */
+  private final int safeDigits;
 
-  Rounding(int integerDigits, int fractionDigits) {
-    this.integerDigits = integerDigits;
-    this.fractionDigits = fractionDigits;
+  private final double normalMin;
+
+  Rounding(int safeDigits, double normalMin) {
+    this.safeDigits = safeDigits;
+    this.normalMin = normalMin;
   }
 
   boolean changes(JsonParser parser, double read) throws IOException {
-    int digitsMax = parser.hasToken(JsonToken.VALUE_NUMBER_INT) ? integerDigits : fractionDigits;
-    boolean isInRange = read != 0 && Double.isFinite(read);
-    if (isInRange && parser.getTextLength() <= digitsMax) {
+    boolean isNormal = Double.isFinite(read) && Math.abs(read) >= normalMin;
+    if (isNormal && parser.getTextLength() <= safeDigits) {
       return false;
     }
     String text = parser.getText();
     int digits = significantDigits(text);
-    if (!isInRange) {
+    if (read == 0 || !Double.isFinite(read)) {
       return digits > 0;
     }
-    if (digits <= digitsMax) {
-      return false;
-    }
-    String written = this == FLOAT ? Float.toString((float) read) : Double.toString(read);
-    if (written.equals(text)) {
+    // Languages, and versions of Java, print the same number with different digits.
+    String shortest = print(read, true);
+    if (shortest.equals(text)) {
       return false;
     }
     var given = new BigDecimal(text);
-    // Languages print the same double with different numbers of digits.
-    boolean isOtherPrint =
-        digits <= DOUBLE.fractionDigits
-            && new BigDecimal(read)
-                    .round(new MathContext(digits, RoundingMode.HALF_EVEN))
-                    .compareTo(given)
-                == 0;
-    return !isOtherPrint && new BigDecimal(written).compareTo(given) != 0;
+    return given.compareTo(new BigDecimal(shortest)) != 0
+        && given.compareTo(new BigDecimal(print(read, false))) != 0
+        && (digits > PRINTED_DIGITS_MAX
+            || given.compareTo(
+                    new BigDecimal(read, new MathContext(digits, RoundingMode.HALF_EVEN)))
+                != 0);
+  }
+
+  private String print(double number, boolean isShortest) {
+    return this == FLOAT
+        ? NumberOutput.toString((float) number, isShortest)
+        : NumberOutput.toString(number, isShortest);
   }
 
   private static int significantDigits(String number) {

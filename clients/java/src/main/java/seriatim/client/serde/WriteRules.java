@@ -28,7 +28,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Makes Jackson write the same bytes in each process, and warn of what they leave out. */
+/** Makes Jackson write the same bytes in each process, and refuse a time that they would cut. */
 final class WriteRules extends BeanSerializerModifier {
   private static final long serialVersionUID = 1L;
 
@@ -87,27 +87,23 @@ final class WriteRules extends BeanSerializerModifier {
   }
 
   private static Object checkTime(
-      Object time, JsonGenerator out, SerializerProvider context, BeanProperty property) {
+      Object time, JsonGenerator out, SerializerProvider context, BeanProperty property)
+      throws InexactValue {
     if (time instanceof ZonedDateTime zoned
         && !zoned.getZone().getRules().isFixedOffset()
         && !writesZone(context, property)) {
-      Losses.warn(
-          context,
-          property,
-          "a time keeps its offset, but loses its zone; store the ZoneId beside an OffsetDateTime");
+      throw new InexactValue(
+          "the time would lose its zone; use an OffsetDateTime, with the ZoneId beside it");
     } else if (time instanceof Calendar calendar
             && !calendar.getTimeZone().hasSameRules(context.getTimeZone())
         || time instanceof Date date && date.toInstant().getNano() % 1_000_000 != 0) {
-      Losses.warn(context, property, "a part of a time is lost; declare an OffsetDateTime");
+      throw new InexactValue("a part of the time would be lost; declare an OffsetDateTime");
     }
     return time;
   }
 
   private static boolean writesZone(SerializerProvider context, BeanProperty property) {
-    JsonFormat.Value format =
-        property == null
-            ? context.getDefaultPropertyFormat(ZonedDateTime.class)
-            : property.findPropertyFormat(context.getConfig(), ZonedDateTime.class);
+    JsonFormat.Value format = Formats.of(ZonedDateTime.class, context, property);
     return format.getPattern().contains("VV")
         || Objects.requireNonNullElse(
             format.getFeature(JsonFormat.Feature.WRITE_DATES_WITH_ZONE_ID),
