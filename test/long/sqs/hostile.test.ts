@@ -116,3 +116,19 @@ it('reads a body in chunks, up to the same limit', async () => {
   expect(await list(16_382)).toContain('200 OK');
   expect(await list(16_383)).toContain('at most 16384');
 });
+
+it('refuses a body that is not UTF-8, and keeps a message that is', async () => {
+  const open = await startSqsEndpoint({ cluster: nodes.cluster, port: 0 });
+  onTestFinished(() => open.close({ drainMilliseconds: 0 }));
+  const queue = await TestQueue.create(sqsClient(open.url));
+  const MessageBody = '{"account":1234567890123456789,"rate":0.123456789012345678900,"__proto__":"café"}';
+  const send = async (encoding: BufferEncoding): Promise<string> => {
+    const ids = { MessageGroupId: 'g', MessageDeduplicationId: encoding };
+    const body = Buffer.from(JSON.stringify({ QueueUrl: queue.QueueUrl, ...ids, MessageBody }), encoding);
+    const headers = { 'x-amz-target': 'AmazonSQS.SendMessage' };
+    return (await fetch(open.url, { method: 'POST', headers, body })).text();
+  };
+  expect(await send('latin1')).toContain('the body must be UTF-8');
+  await send('utf8');
+  expect(await queue.receive()).toMatchObject([{ Body: MessageBody }]);
+});

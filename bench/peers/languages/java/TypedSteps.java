@@ -10,8 +10,6 @@ import seriatim.client.serde.Serde;
 /** Runs typed steps with the Java client; see ../typed-steps/run-main.ts. */
 public final class TypedSteps {
   private static final Topic<Deposit> ACCOUNTS = new Topic<>("accounts", JsonSerde.of(Deposit.class));
-  private static final Account FIRST =
-      new Account(0, new Owner("Ann", "ann@example.com"), Map.of("day", 500L), List.of("new", "web"));
 
   private TypedSteps() {}
 
@@ -25,7 +23,7 @@ public final class TypedSteps {
     }
   }
 
-  /** The other clone's client may lack one of the factories. */
+  /** Only the other clone's client needs {@code keepUnknownFields}, and it may lack it. */
   @SuppressWarnings("unchecked")
   private static Serde<Account> states(String factory) throws ReflectiveOperationException {
     return (Serde<Account>) JsonSerde.class.getMethod(factory, Class.class).invoke(null, Account.class);
@@ -35,8 +33,8 @@ public final class TypedSteps {
       int concurrency) throws InterruptedException {
     var handled = new AtomicInteger();
     var worker = client.worker(ACCOUNTS, subscription).concurrency(concurrency).start((task, deposit) -> {
-      Account old = task.state(states).orElse(FIRST);
-      task.setState(states, new Account(old.cents() + deposit.cents(), old.owner(), old.limits(), old.tags()));
+      Account old = task.state(states).orElseThrow();
+      task.setState(states, new Account(old.cents() + deposit.cents(), old.owner(), old.limits(), old.lines()));
       handled.incrementAndGet();
     });
     try (worker) {
@@ -47,7 +45,9 @@ public final class TypedSteps {
 
   record Deposit(long cents, String by) {}
 
-  record Owner(String name, String email) {}
+  record Owner(String name) {}
 
-  record Account(long cents, Owner owner, Map<String, Long> limits, List<String> tags) {}
+  record Line(String id, String item, long cents) {}
+
+  record Account(long cents, Owner owner, Map<String, Long> limits, List<Line> lines) {}
 }

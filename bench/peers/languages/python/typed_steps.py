@@ -20,7 +20,13 @@ class Deposit:
 @dataclass
 class Owner:
     name: str
-    email: str
+
+
+@dataclass
+class Line:
+    id: str
+    item: str
+    cents: int
 
 
 @dataclass
@@ -28,7 +34,7 @@ class Account:
     cents: int
     owner: Owner
     limits: dict[str, int]
-    tags: list[str]
+    lines: list[Line]
 
 
 class DepositModel(BaseModel):
@@ -38,21 +44,26 @@ class DepositModel(BaseModel):
 
 class OwnerModel(BaseModel):
     name: str
-    email: str
+
+
+class LineModel(BaseModel):
+    id: str
+    item: str
+    cents: int
 
 
 class AccountModel(BaseModel):
     cents: int
     owner: OwnerModel
     limits: dict[str, int]
-    tags: list[str]
+    lines: list[LineModel]
 
 
-TYPES: dict[str, tuple[Any, Any, Any]] = {
-    "dataclasses": (Deposit, Owner, Account),
-    "pydantic": (DepositModel, OwnerModel, AccountModel),
+TYPES: dict[str, tuple[Any, Any]] = {
+    "dataclasses": (Deposit, Account),
+    "pydantic": (DepositModel, AccountModel),
 }
-DEPOSIT, OWNER, ACCOUNT = TYPES[sys.argv[1]]
+DEPOSIT, ACCOUNT = TYPES[sys.argv[1]]
 
 
 def work(ledger: Subscription[Any, Any, Any], milliseconds: int, concurrency: int) -> int:
@@ -60,9 +71,7 @@ def work(ledger: Subscription[Any, Any, Any], milliseconds: int, concurrency: in
 
     def handle(step: Step[Any, Any, Any]) -> None:
         account = step.state
-        if account is None:
-            owner = OWNER(name="Ann", email="ann@example.com")
-            account = ACCOUNT(cents=0, owner=owner, limits={"day": 500}, tags=["new", "web"])
+        assert account is not None
         account.cents += step.value.cents
         step.set_state(account)
         next(numbers)
@@ -75,7 +84,7 @@ def work(ledger: Subscription[Any, Any, Any], milliseconds: int, concurrency: in
 
 def main() -> None:
     endpoint, mode = sys.argv[2:]
-    # The other clone's client may lack this option.
+    # Only the other clone's client needs this option.
     options: dict[str, Any] = {"keep_unknown_fields": True} if mode == "keep" else {}
     with Client(endpoint) as client:
         topic = client.topic("accounts", DEPOSIT)

@@ -6,16 +6,10 @@ import { z } from 'zod';
 const Deposit = z.object({ cents: z.int(), by: z.string() });
 const Account = z.object({
   cents: z.int(),
-  owner: z.object({ name: z.string(), email: z.string() }),
+  owner: z.object({ name: z.string() }),
   limits: z.record(z.string(), z.int()),
-  tags: z.array(z.string()),
+  lines: z.array(z.object({ id: z.string(), item: z.string(), cents: z.int() })),
 });
-const FIRST = {
-  cents: 0,
-  owner: { name: 'Ann', email: 'ann@example.com' },
-  limits: { day: 500 },
-  tags: ['new', 'web'],
-};
 
 const [clone = '', endpoint = ''] = process.argv.slice(2);
 const sdk: typeof import('@seriatim/client') = await import(join(clone, 'packages/client/dist/index.js'));
@@ -28,7 +22,8 @@ for await (const line of createInterface(process.stdin)) {
   let handled = 0;
   await consumer.run(
     ({ value }, step) => {
-      const account = step.state ?? FIRST;
+      const account = step.state;
+      if (account === undefined) throw new Error('The group has no state.');
       step.set({ ...account, cents: account.cents + value.cents });
       handled++;
     },

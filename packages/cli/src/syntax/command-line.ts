@@ -44,6 +44,7 @@ export function commandLine(root: Command, terminal: Terminal, onFailure: () => 
     run: (load, name, derive) =>
       async function () {
         refuseEmptyValues(this);
+        refuseReplacedBytes(this);
         const named = this.registeredArguments.map((one, at) => [one.name(), this.processedArgs[at]]);
         const given = { ...this.opts(), ...Object.fromEntries(named) };
         const options = { ...given, ...derive?.(given) };
@@ -69,6 +70,16 @@ function refuseEmptyValues(command: Command): void {
     const mayBeEmpty = argument.name() === 'group' && EMPTY_GROUP_COMMANDS.includes(command.name());
     if (isEmpty(command.processedArgs[at]) && !mayBeEmpty)
       throw new UsageError(`the argument <${argument.name()}> is empty`);
+  }
+}
+
+/** Node gives U+FFFD for each byte of an argument that is not UTF-8, so that content is lost. */
+function refuseReplacedBytes(command: Command): void {
+  for (const name of ['value', 'key']) {
+    if (!String(command.getOptionValue(name)).includes('\ufffd')) continue;
+    throw new UsageError(
+      `--${name} is not UTF-8, or has U+FFFD; set the terminal to UTF-8, or write that character in JSON as \\ufffd`,
+    );
   }
 }
 

@@ -35,6 +35,14 @@ it.each([
   expect(await seriatim(line)).toEqual({ code: 2, text, asked: [] });
 });
 
+it.each([
+  ['produce t --group g --value caf\ufffd', '--value'],
+  ['call t s --group g --value v --key caf\ufffd', '--key'],
+])('refuses content in which Node has replaced a byte: `%s`', async (line, name) => {
+  const text = expect.stringContaining(`error: ${name} is not UTF-8`);
+  expect(await seriatim(line)).toEqual({ code: 2, text, asked: [] });
+});
+
 it.each(["group resolve t s '' --retry --why ''", "group discard-sends t s ''"])(
   'takes the empty group of `%s` for the messages without a group',
   async (line) => {

@@ -1,3 +1,4 @@
+import { isUtf8 } from 'node:buffer';
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -233,6 +234,7 @@ function actionName({ method, headers }: IncomingMessage): string | undefined {
 }
 
 function parse(body: Buffer): Fields {
+  if (!isUtf8(body)) throw invalid('the body', 'UTF-8');
   try {
     return new Fields(JSON.parse(body.toString()), 'the body');
   } catch {

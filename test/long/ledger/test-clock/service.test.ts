@@ -1,6 +1,7 @@
 /** The service Testing, with the SDK and with plain Work streams as the workers. */
-import { status } from '@grpc/grpc-js';
+import { Client, credentials, status } from '@grpc/grpc-js';
 import { Cluster, type Consumer } from '@seriatim/client';
+import { METHODS } from '@seriatim/protocol';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { z } from 'zod';
 import { openShop, updateOf } from '../../../../examples/checkout/shop.mjs';
@@ -141,6 +142,22 @@ describe('the shop of examples/checkout', () => {
     await testing.advance(HOUR);
     expect(await stored('shop')).toEqual([]);
     expect(await cluster.admin.subscriptions.state('shop', 'entity', 'ann')).toBeUndefined();
+  });
+});
+
+it('merges states for the workers of other languages', async () => {
+  const client = new Client(address, credentials.createInsecure());
+  onTestFinished(() => client.close());
+  const { path, requestSerialize, responseDeserialize } = METHODS.MergeStates;
+  const [stored, read] = [Buffer.from('{"cents":1,"frozen":true}'), Buffer.from('{"cents":1}')];
+  const request = { merges: [{ stored, read, state: Buffer.from('{"cents":2}'), verdicts: [] }] };
+  const answer = await new Promise((resolve) =>
+    client.makeUnaryRequest(path, requestSerialize, responseDeserialize, request, (error, found) =>
+      resolve(error ?? found),
+    ),
+  );
+  expect(answer).toMatchObject({
+    results: [{ state: Buffer.from('{"cents":2,"frozen":true}'), problem: '' }],
   });
 });
 

@@ -85,6 +85,26 @@ it('refuses bad messages, and leaves the transaction usable', async () => {
   for (const table of ['', 'a\0', 'é'.repeat(29)]) expect(() => outbox(pool, { table })).toThrow('table');
 });
 
+it('keeps the text of JSON as it is, and refuses text that UTF-8 would change', async () => {
+  const { pool, events, commit, relay, drained, values } = await newScene();
+  const json = '{"account":1234567890123456789,"rate":0.123456789012345678900,"__proto__":{"a":"\\ud83d"}}';
+  await commit(to('a', json));
+  await commit(to('a', json, json));
+  const connection = await begin(pool);
+  for (const [field, change] of [
+    ['value', { value: 'a\ud83d' }],
+    ['key', { key: '\ud83d' }],
+    ['headers', { headers: [{ name: 'n', value: '\ud83d' }] }],
+  ] as const)
+    await expect(events.add(connection, 'orders', { group: 'a', value: 'v', ...change })).rejects.toThrow(
+      new RegExp(`${field}.*Unicode`),
+    );
+  await connection.query('commit');
+  relay();
+  await drained();
+  expect(await values()).toEqual([json, json, json]);
+});
+
 it('keeps any name and any bytes, with any type parsers and an adapter that gives rows', async () => {
   const getTypeParser = (oid: number) => (oid === 25 ? Buffer.from : () => 'parsed');
   const { pool, broker, commit, relay, drained } = await newScene({ types: { getTypeParser } as never });

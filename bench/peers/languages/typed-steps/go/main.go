@@ -20,15 +20,20 @@ type deposit struct {
 }
 
 type owner struct {
-	Name  string `json:"name"`
-	Email string `json:"email"`
+	Name string `json:"name"`
+}
+
+type line struct {
+	ID    string `json:"id"`
+	Item  string `json:"item"`
+	Cents int64  `json:"cents"`
 }
 
 type account struct {
 	Cents  int64            `json:"cents"`
 	Owner  owner            `json:"owner"`
 	Limits map[string]int64 `json:"limits"`
-	Tags   []string         `json:"tags"`
+	Lines  []line           `json:"lines"`
 }
 
 type ledger = seriatim.Steps[deposit, account, struct{}]
@@ -44,7 +49,7 @@ func main() {
 		check(err)
 		steps := seriatim.NewSteps(topic, subscription, seriatim.JSON[account](), seriatim.None())
 		if os.Args[2] == "keep" {
-			// The other clone's client may lack this method.
+			// Only the other clone's client needs this method, and it may lack it.
 			steps = any(steps).(interface{ KeepUnknownFields() *ledger }).KeepUnknownFields()
 		}
 		fmt.Println(work(steps, time.Duration(milliseconds)*time.Millisecond, concurrency))
@@ -56,10 +61,7 @@ func work(steps *ledger, duration time.Duration, concurrency int) int64 {
 	time.AfterFunc(duration, stop)
 	var handled atomic.Int64
 	handle := func(_ context.Context, m *seriatim.Delivery[deposit], step *seriatim.Step[deposit, account, struct{}]) error {
-		state, ok := step.State()
-		if !ok {
-			state = account{0, owner{"Ann", "ann@example.com"}, map[string]int64{"day": 500}, []string{"new", "web"}}
-		}
+		state, _ := step.State()
 		state.Cents += m.Value.Cents
 		step.SetState(state)
 		handled.Add(1)
