@@ -87,7 +87,7 @@ it('producers send the input of the schema, and handlers get its output', async 
 
 it.each([
   ['a Date, which arrives as a string', z.date(), new Date(), 'received string (values travel as JSON'],
-  ['a BigInt', z.bigint(), 1n, "can't be written as JSON"],
+  ['a small bigint, which arrives as a number', z.bigint(), 1n, 'received number (values travel as JSON'],
   ['a Map', z.any(), { inner: new Map([['a', 1]]) }, 'JSON has no Map'],
   ['bytes', z.any(), { inner: Buffer.from('a') }, 'JSON has no Buffer'],
   ['Infinity', z.any(), [Number.POSITIVE_INFINITY], 'JSON has no Infinity'],

@@ -1,18 +1,11 @@
-/** Converts values of a typed topic to JSON and back. */
-import {
-  isBoxedPrimitive,
-  isDate,
-  isMap,
-  isNativeError,
-  isNumberObject,
-  isSet,
-  isTypedArray,
-  isUint8Array,
-  isUint8ClampedArray,
-} from 'node:util/types';
+/** Converts values of a typed topic to JSON and back. A value stays as it was, or does not fit. */
 import { SeriatimError } from '../contracts/error.ts';
-import { reasonOf } from '../contracts/reason.ts';
+import { FINE_TIME, readExactly } from './exact-reading.ts';
+import { markLongNumbers } from './long-numbers.ts';
+import { mayHaveDate } from './schema-output.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
+
+export { isInstance, writeValue } from './json-writer.ts';
 
 /** A text names this many issues, and counts the others. */
 const ISSUES_MAX = 5;
@@ -37,12 +30,18 @@ export function readValue<Output>(
 export interface ParsedValue {
   /** The result of `JSON.parse`. Its numbers may be rounded, so a handler must not get it. */
   readonly value: unknown;
+  /** The whole JSON, and the keys that lead from there to the value. */
+  readonly text: string;
+  readonly keys: readonly string[];
 }
+
+const NO_KEYS: readonly string[] = [];
 
 /** The first half of {@link readValue}. It takes any bytes. */
 export function parseValue(json: string | Uint8Array): SchemaResult<ParsedValue> {
   try {
-    return { value: { value: JSON.parse(jsonText(json)) } };
+    const text = jsonText(json);
+    return { value: { value: JSON.parse(text), text, keys: NO_KEYS } };
   } catch {
     // The parser's text quotes the content, so each parked group would have its own cause.
     return { issues: [{ message: 'it is not JSON' }] };
@@ -50,70 +49,35 @@ export function parseValue(json: string | Uint8Array): SchemaResult<ParsedValue>
 }
 
 /** A field of a parsed object. Its value is undefined if there is no such field. */
-export const fieldOf = ({ value }: ParsedValue, key: string): ParsedValue => ({ value: Object(value)[key] });
-
-/** The second half of {@link readValue}, for a whole text or for one of its fields. */
-export function validateValue<Output>(
-  schema: StandardSchema<unknown, Output>,
-  { value }: ParsedValue,
-): SchemaResult<Output> | Promise<SchemaResult<Output>> {
-  return schema['~standard'].validate(value);
-}
-
-/** Writes a value as JSON, or says why that is not possible. */
-export function writeValue(value: unknown): SchemaResult<string> {
-  function refuseLoss(this: Record<string, unknown>, key: string, part: unknown): unknown {
-    const loss = lossOf(this[key], part);
-    if (loss !== null) throw new TypeError(`JSON has no ${loss}`);
-    return part;
-  }
-  try {
-    const json: string | undefined = JSON.stringify(value, refuseLoss);
-    if (json === undefined) throw new TypeError(`JSON has no ${typeof value}`);
-    return { value: json };
-  } catch (error) {
-    return { issues: [{ message: `it can't be written as JSON: ${reasonOf(error)}` }] };
-  }
+export function fieldOf({ value, text, keys }: ParsedValue, key: string): ParsedValue {
+  return { value: Object(value)[key], text, keys: [...keys, key] };
 }
 
 /**
- * Names a value that JSON.stringify would silently write as a plain object or `null`; else null.
- * `value` is the result of the `toJSON` of `given`, which a Buffer has, or else `given` itself.
+ * The second half of {@link readValue}, for a whole text or for one of its fields. The schema runs
+ * once, unless the value has a long number, or a Date in the output may be wrong.
  */
-export function lossOf(given: unknown, value: unknown): string | null {
-  if (typeof given === 'object' && given !== null) {
-    if (given === value && Object.getPrototypeOf(given) === Object.prototype) return null;
-    if (isCollection(given)) return given.constructor.name;
-    if (value === null && isDate(given)) return 'invalid Date';
-  }
-  if (typeof value === 'object' && value !== null && hidesContent(value)) return tagOf(value);
-  const isNumber = typeof value === 'number' || (typeof value === 'object' && isNumberObject(value));
-  return isNumber && !Number.isFinite(Number(value)) ? `${value}` : null;
+export function validateValue<Output>(
+  schema: StandardSchema<unknown, Output>,
+  { value, text, keys }: ParsedValue,
+): SchemaResult<Output> | Promise<SchemaResult<Output>> {
+  const marked = markLongNumbers(text);
+  if (marked !== null) return readPart(schema, marked, keys);
+  const result = schema['~standard'].validate(value);
+  const hasFineTime = FINE_TIME.test(text);
+  if (!hasFineTime && !text.includes('null')) return result;
+  const checked = (read: SchemaResult<Output>): SchemaResult<Output> | Promise<SchemaResult<Output>> =>
+    read.issues === undefined && mayHaveDate(read.value, !hasFineTime) ? readPart(schema, text, keys) : read;
+  return 'then' in result ? Promise.resolve(result).then(checked) : checked(result);
 }
 
-export function hasToJson(value: unknown): value is { toJSON(key: string): unknown } {
-  if (typeof value !== 'object' && typeof value !== 'bigint') return false;
-  return typeof (value as { toJSON?: unknown } | null)?.toJSON === 'function';
-}
-
-/** False for arrays and plain objects, also those of another realm. */
-export function isInstance(value: object): boolean {
-  const prototype: unknown = Object.getPrototypeOf(value);
-  if (prototype === Object.prototype || prototype === null || Array.isArray(value)) return false;
-  return Object.getPrototypeOf(prototype) !== null;
-}
-
-const isCollection = (value: object): boolean =>
-  isMap(value) || isSet(value) || isUint8Array(value) || isUint8ClampedArray(value);
-
-const tagOf = (value: object): string => Object.prototype.toString.call(value).slice('[object '.length, -1);
-
-/** True for an Error, and for built-in objects without fields: a Blob, a Promise, a RegExp. */
-function hidesContent(value: object): boolean {
-  if (Object.getPrototypeOf(value) === Object.prototype || Array.isArray(value)) return false;
-  if (isNativeError(value)) return !Object.keys(value).includes('message');
-  if (tagOf(value) === 'Object' || isBoxedPrimitive(value) || isTypedArray(value)) return false;
-  return Object.keys(value).length === 0;
+function readPart<Output>(
+  schema: StandardSchema<unknown, Output>,
+  json: string,
+  keys: readonly string[],
+): SchemaResult<Output> | Promise<SchemaResult<Output>> {
+  const parse = (): unknown => keys.reduce((value, key) => Object(value)[key], JSON.parse(json));
+  return readExactly(schema, parse) as SchemaResult<Output> | Promise<SchemaResult<Output>>;
 }
 
 /** Describes issues for people: `the value does not fit the schema: items.0.price: Required`. */

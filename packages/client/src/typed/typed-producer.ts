@@ -21,11 +21,13 @@ import {
   type SendOptions,
   ValidatorError,
 } from '../producer/send-intake.ts';
+import { isChange } from './exact-reading.ts';
 import { describeIssues, fitting, readValue, writeValue } from './json-value.ts';
 import type { SchemaIssue, SchemaResult, StandardSchema } from './standard-schema.ts';
 import { replyReader, type TypedCallOptions, type TypedReplyOptions } from './typed-reply.ts';
 
-const JSON_HINT = ' (values travel as JSON, so the schema must accept a Date as a string, for example)';
+const JSON_HINT =
+  ' (values travel as JSON, so the schema must accept a Date as a string, and a bigint as a number)';
 
 /** A value and its JSON, its message's index, and the text that names its timer in an error. */
 type Part = Pick<MessageInput, 'value' | 'original'> & { readonly index: number; readonly place: string };
@@ -61,9 +63,13 @@ export class TypedProducer<Value> {
    * that error. The timeout includes the validation. Calls of the same groups that were made before
    * the error arrives fail with EARLIER_FAILED, unless one of the two is `independent`.
    *
-   * It refuses values that JSON can't represent: bytes, `BigInt`, `Map`, `Set`, `NaN`, `Infinity`,
-   * an invalid `Date`, and built-in objects without `toJSON`. The message keeps fields that the
-   * schema does not know.
+   * It writes a bigint as a JSON number, and keeps fields that the schema does not know. It refuses
+   * a value that JSON would change, and names the field:
+   *
+   * - bytes, typed arrays, `Map`, `Set`, symbols, `NaN`, `Infinity` and an invalid `Date`
+   * - `undefined` or a function in an array
+   * - without `toJSON`: a built-in object, or an instance with getters or private fields
+   * - a `number` from 2^53 to 2^64 with more than 15 significant digits, which may be a rounded id
    */
   send(messages: readonly Sent<Value>[], options?: SendOptions): Promise<readonly Receipt[]>;
   send(message: Sent<Value>, options?: GroupSendOptions): Promise<Receipt>;
@@ -185,7 +191,7 @@ export class TypedProducer<Value> {
     };
     return withResult(
       () => this.#schema['~standard'].validate(original),
-      (result) => refusal(result.issues === undefined ? JSON_HINT : ''),
+      (result) => refusal(result.issues === undefined && !issues.some(isChange) ? JSON_HINT : ''),
       () => refusal(''),
     );
   }

@@ -17,18 +17,21 @@ import type { TypedTopic } from './typed-topic.ts';
 export interface TypedStep<Value, StateInput = unknown, State = StateInput, Reply = unknown>
   extends Pick<Step, 'clear' | 'cancelTimer'> {
   /**
-   * The schema's output for the group's state; undefined: none. Only {@link set} stores a change.
-   * After `set`, reading it throws if the schema is asynchronous.
+   * The schema's output for the group's state; undefined: none. Only {@link set} and
+   * {@link replace} store a change. If the step only reads the state, it stores the defaults that
+   * the schema has added. After `set`, reading it throws if the schema is asynchronous.
    */
   readonly state: State | undefined;
   /**
-   * Changes the group's state. The broker stores the schema's input, up to 64 KiB of JSON. A field
-   * keeps its stored value if you pass it as you have read it, or if the schema does not know it.
-   * To remove an unknown field, pass it as `undefined`. After `clear`, `set` keeps nothing.
-   * To change the state's shape, use {@link replace}.
+   * Changes the group's state. The broker stores the schema's input, up to 64 KiB of JSON. Stored
+   * fields that the schema does not know stay. To remove one, pass it as `undefined`, or use
+   * {@link replace}. After `clear`, `set` keeps nothing.
    *
-   * It throws INVALID_MESSAGE for a value that a typed `send` refuses. Other values that JSON
-   * changes, such as an instance without `toJSON`, draw the process warning SERIATIM_STATE_CHANGED.
+   * It throws INVALID_MESSAGE with the field's path if:
+   *
+   * - it can't tell where an unknown field belongs, as in a reordered and changed list without ids
+   * - you pass a field that the schema lacks
+   * - a typed `send` would refuse the value
    */
   set(state: StateInput): void;
   /** See {@link Step.emit}. With a topic's name, the value is text or bytes. */
@@ -40,8 +43,8 @@ export interface TypedStep<Value, StateInput = unknown, State = StateInput, Repl
   reply(value: Reply, options?: ReplyTarget): void;
   /**
    * Stores exactly this input of the schema as the group's state. Unlike {@link set}, it keeps
-   * nothing of the stored state: no unknown field, and no digit that JavaScript has rounded.
-   * It refuses the same values as `set`, and then changes nothing.
+   * no unknown field. It throws INVALID_MESSAGE, and changes nothing, if you pass a field that the
+   * schema lacks, or a value that a typed `send` would refuse.
    */
   replace(state: StateInput): void;
 }

@@ -59,8 +59,12 @@ const statesOptions = optionsReader<TypedStateListOptions>({
  * A topic whose values are JSON and fit a schema. Producers send the schema's input; consumers and
  * readers get its output. Only the client checks values: the broker does not know the schema.
  *
- * Numbers are of type `number`. One that JavaScript rounds, such as a 64-bit id, draws the process
- * warning SERIATIM_NUMBER_ROUNDED.
+ * A value arrives as it was sent, or it does not fit. Fields that the schema drops don't count.
+ *
+ * - The schema gets a number that JavaScript would round, such as a 64-bit id, as a bigint, or else
+ *   as a text. It fits if the output has its digits. So `z.any()` gives a bigint for a long integer,
+ *   and refuses a long decimal. The schema may run several times for such a value.
+ * - `null`, or a time with digits below the millisecond, does not fit if it becomes a `Date`.
  *
  * @example
  * ```ts

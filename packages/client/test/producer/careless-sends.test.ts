@@ -62,7 +62,7 @@ it('writes instances, dates and values with toJSON', () => {
     readonly x = 1;
   }
   const error = Object.assign(new Error('kept'), { toJSON: () => 'kept' });
-  const values = [new Point(), new (class {})(), new Date(0), error, Object(5), new Int16Array([1]), null];
+  const values = [new Point(), new (class {})(), new Date(0), error, Object(5), null];
   expect(writeValue(values)).toEqual({ value: JSON.stringify(values) });
 });
 
