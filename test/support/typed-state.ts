@@ -2,7 +2,6 @@
 import { Buffer } from 'node:buffer';
 import type { StandardSchema } from '@seriatim/client';
 import { encodeStoredState } from '@seriatim/protocol';
-import { vi } from 'vitest';
 import { OpenStep } from '../../packages/client/src/consumer/steps/open-step.ts';
 import { fitting, readValue } from '../../packages/client/src/typed/json-value.ts';
 import { StepState } from '../../packages/client/src/typed/state/step-state.ts';
@@ -25,9 +24,3 @@ export async function afterStep(
 export const asynchronous = (schema: StandardSchema): StandardSchema => ({
   '~standard': { version: 1, validate: async (value) => schema['~standard'].validate(value) },
 });
-
-/** Catches the process warnings until the mocks are restored. Each begins with its code. */
-export function watchWarnings(): () => string[] {
-  const spy = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-  return () => spy.mock.calls.map(([text, options]) => `${(options as { code: string }).code} ${text}`);
-}

@@ -44,7 +44,7 @@ function resultOf({ stored, read, state, verdicts }: StateMerge): MergedState {
         throw new Error("the state's type does not read the new state as the step gave it");
       next = merge.next(isAlike ? 0 : Infinity);
     }
-    const { json, isLast } = next.done === true ? { json: next.value, isLast: true } : next.value;
+    const { json = '', isLast } = next.done === true ? { json: next.value, isLast: true } : next.value;
     return { state: Buffer.from(json), last: isLast, problem: '' };
   } catch (error) {
     return { state: Buffer.alloc(0), last: false, problem: (error as Error).message };

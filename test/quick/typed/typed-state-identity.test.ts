@@ -2,10 +2,9 @@
  * Which stored values `set` of a typed step recognises, and what it does when it can't keep one.
  */
 import type { StandardSchema } from '@seriatim/client';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { StateWarnings } from '../../../packages/client/src/typed/state/state-warnings.ts';
-import { afterStep, asynchronous, watchWarnings } from '../../support/typed-state.ts';
+import { afterStep, asynchronous } from '../../support/typed-state.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: each case has another type of state
 type State = any;
@@ -15,35 +14,30 @@ const [n, s] = [z.number(), z.string()];
 const Cents = n.transform((euros) => euros * 100);
 const range = (length: number): number[] => Array.from({ length }, (_, at) => at);
 
-let warnings: () => string[];
-const lostFields = () =>
-  warnings().map((text) => /^SERIATIM_STATE_FIELD_LOST .* field "(.*?)"/.exec(text)?.[1]);
-beforeEach(() => {
-  warnings = watchWarnings();
-});
-afterEach(() => vi.restoreAllMocks());
-
-async function stateAfter(schema: StandardSchema, stored: unknown, change: Change, shown?: StateWarnings) {
-  const json = await afterStep(
-    schema,
-    JSON.stringify(stored),
-    (state) => state.set(change(state.read())),
-    shown,
+async function stateAfter(schema: StandardSchema, stored: unknown, change: Change) {
+  return JSON.parse(
+    await afterStep(schema, JSON.stringify(stored), (state) => state.set(change(state.read()))),
   );
-  return JSON.parse(json);
 }
 
 describe('a handler that converts the output back', () => {
   it.each<[StandardSchema, unknown[], unknown[]]>([
     [Cents, [1, 100], [1, 100]],
+    [z.object({ p: Cents }), [{ p: 1 }, { p: 100 }], [{ p: 1 }, { p: 100 }]],
+    [n.transform((one) => one - 1), [1, 2, 3], [1, 2, 3]],
+  ])('stores what it gives (%#)', async (element, stored, given) => {
+    expect(await stateAfter(z.array(element as typeof n), stored, () => given)).toEqual(given);
+  });
+
+  it.each<[StandardSchema, unknown[], unknown[]]>([
     [Cents, [1, 100], [100]],
     [Cents, [1], [100, 1]],
     [Cents, [1, 2], [2, 100]],
-    [z.object({ p: Cents }), [{ p: 1 }, { p: 100 }], [{ p: 1 }, { p: 100 }]],
-    [n.transform((one) => one - 1), [1, 2, 3], [1, 2, 3]],
     [n.transform((one) => one - 1), [1, 2, 3], [0, 1]],
-  ])('stores what it gives (%#)', async (element, stored, given) => {
-    expect(await stateAfter(z.array(element as typeof n), stored, () => given)).toEqual(given);
+  ])('fails if an element might be input or output (%#)', async (element, stored, given) => {
+    await expect(stateAfter(z.array(element as typeof n), stored, () => given)).rejects.toThrow(
+      'stored field [0]',
+    );
   });
 
   it('keeps each unknown field with its element', async () => {
@@ -51,44 +45,55 @@ describe('a handler that converts the output back', () => {
     expect(await stateAfter(z.array(z.object({ p: Cents })), stored, () => [{ p: 1 }, { p: 100 }])).toEqual(
       stored,
     );
-    expect(warnings()).toEqual([]);
   });
 });
 
 describe('an unknown field', () => {
-  it.each<[string, object, object]>([
-    ['a text', { order: 'A', status: 'open' }, { order: 'B', status: 'open' }],
-    ['nothing', { orderId: 2, cents: 20 }, { orderId: 3, cents: 99 }],
-    ['a number', { at: 1, cents: 10 }, { at: 4, cents: 10 }],
-  ])(
-    'stays away from a new element that shares %s with its own, with a warning',
-    async (_what, old, fresh) => {
-      const schema = z.array(z.object(Object.fromEntries(Object.keys(old).map((key) => [key, z.any()]))));
-      expect(await stateAfter(schema, [{ ...old, paid: true }], () => [fresh])).toEqual([fresh]);
-      expect(lostFields()).toEqual(['paid']);
-    },
-  );
+  it('stays with a changed copy at the place of its element', async () => {
+    const schema = z.array(z.object({ sku: s, n }));
+    const result = await stateAfter(schema, [{ sku: 'A', n: 1, paid: true }], ([line]) => [
+      { ...line, n: 2 },
+    ]);
+    expect(result).toEqual([{ sku: 'A', n: 2, paid: true }]);
+  });
+
+  it('fails the step if the element at its place shares nothing with its own', async () => {
+    const result = stateAfter(z.array(z.object({ at: n, n })), [{ at: 2, n: 20, paid: true }], () => [
+      { at: 3, n: 99 },
+    ]);
+    await expect(result).rejects.toThrow('the stored field [0].paid would be lost');
+  });
 
   it('goes silently with an element that is plainly removed', async () => {
     expect(await stateAfter(z.array(z.object({ n })), [{ n: 1, x: 7 }], () => [])).toEqual([]);
     expect(await stateAfter(z.array(z.object({ id: n })), [{ id: 1, x: 7 }], () => [{ id: 2 }])).toEqual([
       { id: 2 },
     ]);
-    expect(warnings()).toEqual([]);
   });
 
-  it('stays away from the replacement of an object that has moved', async () => {
+  it('fails the step if its object has moved, and another one without an id has its place', async () => {
     const Login = z.object({ user: s }).optional();
-    const ann = { user: 'ann', admin: true };
-    const result = await stateAfter(
-      z.object({ current: Login, previous: Login }),
-      { current: ann },
-      (state) => ({
-        current: { user: 'bob' },
-        previous: state.current,
-      }),
-    );
-    expect(result).toEqual({ current: { user: 'bob' }, previous: ann });
+    const stored = { current: { user: 'ann', admin: true } };
+    const result = stateAfter(z.object({ current: Login, previous: Login }), stored, ({ current }) => ({
+      current: { user: 'bob' },
+      previous: current,
+    }));
+    await expect(result).rejects.toThrow('the stored field current.admin would be lost');
+  });
+
+  it('follows the very object through a list that is reordered and changed', async () => {
+    const stored = [1, 2, 3].map((one) => ({ n: one, x: one }));
+    const result = await stateAfter(z.array(z.object({ n })), stored, (list) => {
+      for (const line of list) line.n = 0;
+      return list.reverse();
+    });
+    expect(result).toEqual([3, 2, 1].map((x) => ({ n: 0, x })));
+  });
+
+  it('follows the whole state into a field of the new one', async () => {
+    const schema = z.object({ n, before: z.object({ n }).optional() });
+    const result = await stateAfter(schema, { n: 1, x: 7 }, (before) => ({ n: 2, before }));
+    expect(result).toEqual({ n: 2, before: { n: 1, x: 7 }, x: 7 });
   });
 
   const Orders = z.array(z.object({ id: n, status: s, at: n, price: Cents }));
@@ -103,7 +108,6 @@ describe('an unknown field', () => {
       done: [{ ...open[0], ...change }],
     }));
     expect(result).toEqual({ open: [], done: [{ ...order, ...change, frozen: true }] });
-    expect(warnings()).toEqual([]);
   });
 
   it('stays away from an object with the same id in another list while its own remains', async () => {
@@ -142,7 +146,7 @@ describe('an untouched value', () => {
     expect(await stateAfter(z.array(Cents), [1, 100], (list) => [...list, 7])).toEqual([1, 100, 7]);
   });
 
-  it('is kept as an instance, with a warning that says so', async () => {
+  it('is refused as an instance, whose private fields might have changed', async () => {
     class Money {
       #cents = 5;
       add(): number {
@@ -150,10 +154,9 @@ describe('an untouched value', () => {
       }
     }
     const schema = z.object({ money: n.transform(() => new Money()) });
-    expect(await stateAfter(schema, { money: 5 }, (state) => state.money.add() && state)).toEqual({
-      money: 5,
-    });
-    expect(warnings()).toEqual([expect.stringContaining('the stored value is kept, so changes to private')]);
+    await expect(stateAfter(schema, { money: 5 }, (state) => state.money.add() && state)).rejects.toThrow(
+      'money',
+    );
   });
 });
 
@@ -165,9 +168,10 @@ describe('a removal', () => {
     }));
     expect(result.user).not.toHaveProperty('ssn');
     const strict = user.options[0];
-    await expect(
-      stateAfter(strict, { a_b: 1, ssn: 'x' }, (one) => ({ ...one, ssn: undefined })),
-    ).rejects.toThrow('does not fit');
+    expect(await stateAfter(strict, { a_b: 1, ssn: 'x' }, (one) => ({ ...one, ssn: undefined }))).toEqual({
+      a_b: 1,
+      aB: 1,
+    });
   });
 
   it('is not undone by an old field where the fallback is random', async () => {
@@ -212,13 +216,13 @@ describe('a second call of set', () => {
       { phase: 'frozen', x: 7 },
     ],
   ])('%s', async (_what, first, second, expected) => {
-    for (const schema of [Caught, asynchronous(Caught)]) {
-      const result = await afterStep(schema, JSON.stringify(stored), (state) => {
-        state.read();
-        return Promise.all([state.set(first), state.set(second)]);
-      });
-      expect(JSON.parse(result)).toEqual(expected);
-    }
+    const result = await afterStep(Caught, JSON.stringify(stored), (state) => {
+      state.read();
+      state.set(first);
+      state.read();
+      state.set(second);
+    });
+    expect(JSON.parse(result)).toEqual(expected);
   });
 });
 
@@ -229,7 +233,7 @@ describe('the work of set', () => {
     return { counted, callsOfSet: () => validate.mock.calls.length - 1 };
   }
 
-  it('is four calls of the schema if each of 1,000 elements has a conflict', async () => {
+  it('is three calls of the schema if each of 1,000 elements has a conflict', async () => {
     const Old = z
       .object({ id: n, v: z.literal(1), c: n })
       .transform((one) => ({ ...one, v: 2, c: one.c * 100 }));
@@ -241,14 +245,14 @@ describe('the work of set', () => {
       list.map((one: object) => ({ ...one, c: 101 })),
     );
     expect(result).toEqual(stored.map((one) => ({ ...one, v: 2, c: 101 })));
-    expect(callsOfSet()).toBe(4);
+    expect(callsOfSet()).toBe(3);
   });
 
-  it('is four calls if it clears a record whose keys the schema changes', async () => {
+  it('is five calls if it clears a record whose keys the schema changes', async () => {
     const { counted, callsOfSet } = counting(z.object({ all: z.record(s.toLowerCase(), n) }));
     const all = Object.fromEntries(range(400).map((at) => [`K${at}`, 1]));
     expect(await stateAfter(counted, { all, x: 7 }, () => ({ all: {} }))).toEqual({ all: {}, x: 7 });
-    expect(callsOfSet()).toBe(4);
+    expect(callsOfSet()).toBe(5);
   });
 
   it("is one call if the handler's own value is too large", async () => {
@@ -258,13 +262,13 @@ describe('the work of set', () => {
     expect(callsOfSet()).toBe(1);
   });
 
-  it('is one call for 2,000 copies that share an id, which identifies none of them', async () => {
+  it('is one call for 2,000 copies that share an id', async () => {
     const list = z.array(z.object({ id: n, n }));
     const { counted, callsOfSet } = counting(z.object({ a: list, b: list }));
     const known = range(2_000).map((at) => ({ id: 1, n: at }));
     const stored = { a: known.map((one) => ({ ...one, x: 7 })), b: [] };
-    expect(await stateAfter(counted, stored, () => ({ a: [], b: known }))).toEqual({ a: [], b: known });
-    expect([callsOfSet(), lostFields()]).toEqual([1, ['x']]);
+    expect(await stateAfter(counted, stored, () => ({ a: [], b: known }))).toEqual({ a: [], b: stored.a });
+    expect(callsOfSet()).toBe(1);
   });
 });
 
@@ -275,55 +279,21 @@ it('an asynchronous schema does not lift the size limit', async () => {
   await expect(result).rejects.toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
 });
 
-it('a consumer warns once for each array that loses filtered elements, and names the group', async () => {
+it('keeps the elements that the schema filters out of a changed list', async () => {
   const list = z.array(s).transform((all) => all.filter((one) => one !== 'new'));
-  const shown = new StateWarnings();
-  for (const name of ['a', 'a', 'b']) {
-    const result = await stateAfter(
-      z.record(s, list),
-      { [name]: ['old', 'new'] },
-      () => ({ [name]: [] }),
-      shown,
-    );
-    expect(result).toEqual({ [name]: [] });
-  }
-  expect(lostFields()).toEqual(['a', 'b']);
-  expect(warnings()[0]).toContain('group "ann"');
+  expect(await stateAfter(list, ['new', 'old'], () => ['other'])).toEqual(['other', 'new']);
 });
 
 describe('64-bit numbers after a shift', () => {
   const [a, b, nearB] = ['1134567890123456789', '1234567890123456789', '1234567890123456790'];
   const shifted = (ids: string[]): Promise<string> =>
-    afterStep(z.object({ ids: z.array(n) }), `{"ids":[${ids}]}`, (step) => {
+    afterStep(z.object({ ids: z.array(s) }), `{"ids":[${ids}]}`, (step) => {
       const state: State = step.read();
       state.ids.shift();
       step.set(state);
     });
 
-  it.each([[[a, b]], [[a, b, nearB]]])('keep their digits (%#)', async (ids) => {
+  it.each([[[a, b]], [[a, b, nearB]], [[b, nearB]]])('keep their digits (%#)', async (ids) => {
     expect(await shifted(ids)).toBe(`{"ids":[${ids.slice(1)}]}`);
-    expect(warnings()).toEqual([]);
   });
-
-  it('are reported if they read like the removed one', async () => {
-    await shifted([b, nearB]);
-    expect(lostFields()).toEqual(['ids']);
-  });
-});
-
-it('warns if an object changes its kind, and keeps an unknown field', async () => {
-  const pay = z.discriminatedUnion('type', [
-    z.object({ type: z.literal('card') }),
-    z.object({ type: z.literal('cash') }),
-  ]);
-  const toCash = (stored: unknown) =>
-    afterStep(z.object({ pay }), JSON.stringify(stored), (step) => {
-      step.set({ pay: { type: 'cash' } });
-      step.end();
-    }).then(JSON.parse);
-  await toCash({ pay: { type: 'cash', x: 1 } });
-  await toCash({ x: 1, pay: { type: 'card' } });
-  expect(warnings()).toEqual([]);
-  expect(await toCash({ pay: { type: 'card', x: 1 } })).toEqual({ pay: { type: 'cash', x: 1 } });
-  expect(warnings()).toEqual([expect.stringMatching(/^SERIATIM_STATE_MIXED .* field "x"/)]);
 });

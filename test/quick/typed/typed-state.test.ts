@@ -2,10 +2,9 @@
 import type { StandardSchema } from '@seriatim/client';
 import { type } from 'arktype';
 import * as v from 'valibot';
-import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { z } from 'zod';
-import { StateWarnings } from '../../../packages/client/src/typed/state/state-warnings.ts';
-import { afterStep, asynchronous, watchWarnings } from '../../support/typed-state.ts';
+import { afterStep, asynchronous } from '../../support/typed-state.ts';
 
 // biome-ignore lint/suspicious/noExplicitAny: each case has another type of state
 type Change = (state: any) => unknown;
@@ -14,9 +13,6 @@ const n = z.number();
 const Cents = n.transform((euros) => euros * 100);
 const Counter = z.object({ n });
 const count: Change = (state) => ({ ...state, n: state.n + 1 });
-
-beforeEach(() => void watchWarnings());
-afterEach(() => vi.restoreAllMocks());
 
 describe.each([
   ['a synchronous', (schema: StandardSchema) => schema],
@@ -61,16 +57,15 @@ describe.each([
       expect(await stateAfter(schema, { n: 1, x: 7 }, ({ n }) => ({ n: n + 1 }))).toEqual({ n: 2, x: 7 });
     });
 
-    it('survives one exception of the schema', async () => {
+    it('is never dropped because the schema throws', async () => {
       let calls = 0;
       const validate = (value: unknown) => {
-        if (++calls === 3) throw new Error('the database is down');
+        if (++calls === 2) throw new Error('the database is down');
         return Counter['~standard'].validate(value);
       };
-      expect(await stateAfter({ '~standard': { version: 1, validate } }, { n: 1, x: 7 }, count)).toEqual({
-        n: 2,
-        x: 7,
-      });
+      await expect(
+        stateAfter({ '~standard': { version: 1, validate } }, { n: 1, x: 7 }, count),
+      ).rejects.toThrow('down');
     });
 
     it('can have any name, and any depth', async () => {
@@ -128,13 +123,16 @@ describe.each([
       expect(await stateAfter(schema, { n: 1, field: value }, count)).toEqual({ n: 2, field: value });
     });
 
-    it.each([Counter, z.any(), z.object({ n, id: n, list: z.array(z.any()) })])(
-      'keeps numbers as another language wrote them',
-      async (schema) => {
-        const stored = ' { "n": 1, "id": 9007199254740993, "list": [1.0,1e999,-0] }\n';
-        expect(await text(schema, stored, count)).toBe('{"n":2,"id":9007199254740993,"list":[1.0,1e999,-0]}');
-      },
-    );
+    it.each([
+      Counter,
+      z.object({ n, id: z.string(), list: z.array(n) }),
+      z.object({ n, id: z.coerce.bigint() }),
+    ])('keeps numbers as another language wrote them', async (schema) => {
+      const stored = ' { "n": 1, "id": 9007199254740993, "list": [1.0,1E3,-0], "far": 1e999 }\n';
+      expect(await text(schema, stored, count)).toBe(
+        '{"n":2,"id":9007199254740993,"list":[1.0,1E3,-0],"far":1e999}',
+      );
+    });
 
     it('keeps its value beside a field that the schema computes from it', async () => {
       const schema = z.object({ n, price: Cents }).transform((one) => ({ ...one, total: one.n * one.price }));
@@ -142,13 +140,13 @@ describe.each([
       expect(await stateAfter(schema, once, count)).toMatchObject({ n: 3, price: 5 });
     });
 
-    it('keeps its value as an instance, unless a private field has changed', async () => {
+    it('is stored through the toJSON of its instance', async () => {
       class Money {
         #cents: number;
         constructor(cents: number) {
           this.#cents = cents;
         }
-        get cents(): number {
+        toJSON(): number {
           return this.#cents;
         }
         add(): void {
@@ -158,7 +156,7 @@ describe.each([
       const schema = z.object({ n, money: n.transform((cents) => new Money(cents)) });
       expect(await stateAfter(schema, { n: 1, money: 5 }, count)).toEqual({ n: 2, money: 5 });
       const add: Change = (state) => state.money.add() ?? state;
-      await expect(stateAfter(schema, { n: 1, money: 5 }, add)).rejects.toThrow('does not fit');
+      expect(await stateAfter(schema, { n: 1, money: 5 }, add)).toEqual({ n: 1, money: 6 });
     });
 
     it('is stored if it is a default', async () => {
@@ -265,7 +263,7 @@ describe.each([
       await expect(stateAfter(renaming, { old: 1 }, count)).rejects.toThrow('the state does not fit');
     });
 
-    it.each([new Map(), new Set(), Number.NaN, 1n])('is refused with %o, which JSON lacks', async (value) => {
+    it.each([new Map(), new Set(), Number.NaN])('is refused with %o, which JSON lacks', async (value) => {
       for (const stored of [{ n: 1 }, { n: 1, x: 7 }])
         await expect(stateAfter(Counter, stored, () => ({ n: 1, value }))).rejects.toThrow(
           "can't be written",
@@ -287,12 +285,10 @@ describe.each([
       expect(result).toBe('{"n":3,"x":7}');
     });
 
-    it('pushes out only the unknown fields that exceed 64 KiB, with a warning', async () => {
-      const warnings = watchWarnings();
+    it('is refused if the unknown fields leave no room for it', async () => {
       const large = 'é'.repeat(20_000);
-      const result = await stateAfter(Counter, { n: 1, large, frozen: true }, () => ({ n: 1, own: large }));
-      expect(Object.keys(result)).toEqual(['n', 'own', 'frozen']);
-      expect(warnings()).toEqual([expect.stringMatching(/^SERIATIM_STATE_FIELD_LOST .*"large"/)]);
+      const result = stateAfter(z.object({ own: z.string() }), { own: '', large }, () => ({ own: large }));
+      await expect(result).rejects.toMatchObject({ code: 'MESSAGE_TOO_LARGE' });
     });
   });
 });
@@ -306,15 +302,15 @@ it('keeps untouched fields when a step reads its state between two calls of set'
 });
 
 it.each([
-  ['once if the output shows all that is stored', '{"at":"2026-01-01T00:00:00.000Z","n":1.5}', 1],
-  ['twice if a field must be kept', '{"at":"2026-01-01T00:00:00.000Z","n":1,"x":7,"y":8}', 2],
-])('set asks the schema %s', async (_what, stored, calls) => {
+  ['the output shows all that is stored', '{"at":"2026-01-01T00:00:00.000Z","n":1.5}'],
+  ['fields must be kept', '{"at":"2026-01-01T00:00:00.000Z","n":1,"x":7,"y":8}'],
+])('set asks the schema once if %s', async (_what, stored) => {
   const validate = vi.fn(z.object({ n, at: z.coerce.date(), on: n.default(1) })['~standard'].validate);
   await afterStep({ '~standard': { version: 1, validate } }, stored, (state) => {
     validate.mockClear();
     state.set(count(state.read()));
   });
-  expect(validate).toHaveBeenCalledTimes(calls);
+  expect(validate).toHaveBeenCalledTimes(1);
 });
 
 describe('a value that JSON changes', () => {
@@ -326,27 +322,26 @@ describe('a value that JSON changes', () => {
   }
 
   it.each([
-    ['an instance of Secret', new Secret(), '{}'],
-    ['an instance of Float64Array', new Float64Array(1), '{"0":0}'],
-    ['undefined in an array', [undefined], '[null]'],
-    ['undefined in an array', new Array(1), '[null]'],
-    ['a function', { pay() {} }, '{}'],
-    ['a symbol', [Symbol('a')], '[null]'],
-    ['a Date', new Date(0), '"1970-01-01T00:00:00.000Z"'],
-  ])('is stored with one warning: %s', async (what, value, json) => {
-    const warnings = watchWarnings();
-    const shown = new StateWarnings();
+    ['an instance of Secret', new Secret()],
+    ['an instance of Float64Array', new Float64Array(1)],
+    ['undefined in an array', [undefined]],
+    ['undefined in an array', new Array(1)],
+    ['a function', { pay() {} }],
+    ['a symbol', [Symbol('a')]],
+  ])('is refused with its path: %s', async (_what, value) => {
     for (const schema of [z.any(), asynchronous(z.any())])
-      expect(await afterStep(schema, '{}', (state) => state.set({ value }), shown)).toBe(`{"value":${json}}`);
-    expect(warnings()).toEqual([
-      expect.stringMatching(`^SERIATIM_STATE_CHANGED the field "value.* is ${what}`),
-    ]);
+      await expect(afterStep(schema, '{}', (state) => state.set({ inner: { value } }))).rejects.toThrow(
+        'inner.value',
+      );
   });
 
-  it('draws no warning if it comes back, or has chosen its form', async () => {
-    const warnings = watchWarnings();
-    const value = { at: new Date(), url: new URL('file:///a'), none: undefined, bare: Object.create(null) };
-    await afterStep(z.object({ at: z.coerce.date().optional() }), '{}', (state) => state.set(value));
-    expect(warnings()).toEqual([]);
+  it('is stored if it comes back, or has chosen its form', async () => {
+    const value = { at: new Date(0), url: new URL('file:///a'), none: undefined, bare: Object.create(null) };
+    const schema = z.object({
+      at: z.coerce.date().optional(),
+      url: z.url().optional(),
+      bare: z.any().optional(),
+    });
+    expect(await afterStep(schema, '{}', (state) => state.set(value))).toBe(JSON.stringify(value));
   });
 });

@@ -8,6 +8,8 @@ import { type Conversion, conversionOf, Origins, type Reading } from './origins.
  */
 export interface Piece {
   readonly type: 'field' | Conversion;
+  /** The type has made another kind of value of it, such as a Set, which is hardly valid input. */
+  readonly isRetyped: boolean;
 }
 
 /** A step's new state, with the stored pieces that can go into it. */
@@ -59,7 +61,8 @@ export class Draft {
       this.#isVerbatim || now.shape === 'leaf' || now.isCollection || now.shape !== stored?.shape;
     if (isWhole && stored !== undefined && this.#isUntouched(now, read)) {
       if (now.shape === 'leaf' && stored.text === now.text) return now.json;
-      if (this.#has(conversionOf(stored, now), record, name)) return stored.json;
+      if (this.#has(conversionOf(stored, now), record, name, kindOf(stored) !== kindOf(now)))
+        return stored.json;
     }
     if (now.isCollection) return undefined;
     const hasUnread = now.shape === 'object' && unread?.shape === 'object';
@@ -128,7 +131,7 @@ export class Draft {
     return this.#keepsValues && read !== undefined && isSame(now, read) && !removesField(now, read);
   }
 
-  #has(type: Piece['type'], record: JsonTree | undefined, name: string | null): boolean {
+  #has(type: Piece['type'], record: JsonTree | undefined, name: string | null, isRetyped = false): boolean {
     let pieces = this.#byRecord.get(record);
     if (pieces === undefined) {
       const fields = JSON.stringify([...(record?.parts.keys() ?? [])]);
@@ -136,12 +139,14 @@ export class Draft {
       this.#pieces.set(fields, pieces);
       this.#byRecord.set(record, pieces);
     }
-    const key = name === null || type === 'spelling' ? type : `${type} ${name}`;
-    const piece = pieces.get(key) ?? { type };
+    const key = `${type} ${isRetyped} ${name === null || type === 'spelling' ? '' : `.${name}`}`;
+    const piece = pieces.get(key) ?? { type, isRetyped };
     pieces.set(key, piece);
     return this.#keeps(piece);
   }
 }
+
+const kindOf = ({ json }: JsonTree): string | undefined => json?.[0]?.replace(/[-\d]/, '0').replace('f', 't');
 
 /** True if the handler has set a field to `undefined`, here or further inside. */
 function removesField(now: JsonTree, read: JsonTree | undefined): boolean {

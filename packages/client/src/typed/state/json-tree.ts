@@ -39,6 +39,23 @@ export function contentOf(tree: JsonTree): string {
   return tree.content;
 }
 
+/** The objects and arrays of a state. */
+export function containersOf(tree: JsonTree, found: JsonTree[] = []): JsonTree[] {
+  if (tree.shape !== 'leaf') found.push(tree);
+  for (const part of tree.parts.values()) containersOf(part, found);
+  return found;
+}
+
+/** The JSON of an object's field `id`, unless that is empty. */
+export function idOf({ shape, parts }: JsonTree): string | undefined {
+  const text = shape === 'object' ? parts.get('id')?.text : undefined;
+  return text === '' || text === 'null' || text === '""' ? undefined : text;
+}
+
+/** True if both have an id, and these differ. */
+export const hasOtherId = (a: JsonTree, b: JsonTree): boolean =>
+  idOf(a) !== undefined && idOf(b) !== undefined && idOf(a) !== idOf(b);
+
 /** The places of the items with each key. Items without a key are left out. */
 export function placesBy<Item>(
   items: readonly Item[],

@@ -41,9 +41,11 @@ function valuesExplained({ read, now }: Lists, places: Places): number {
   return places.reduce((sum: number, place, at) => sum + sharedValues(read[place ?? -1], now[at]), 0);
 }
 
-function sharedValues(read: JsonTree | undefined, now: JsonTree | undefined): number {
+/** How many values both have at the same place. A text counts twice, because it rarely changes. */
+export function sharedValues(read: JsonTree | undefined, now: JsonTree | undefined): number {
   if (read === undefined || now === undefined) return 0;
-  let count = read.shape === 'leaf' && isSame(read, now) ? 1 : 0;
+  if (read.shape === 'leaf') return isSame(read, now) ? 1 + Number(read.text[0] === '"') : 0;
+  let count = 0;
   for (const [key, part] of read.parts) count += sharedValues(part, now.parts.get(key));
   return count;
 }

@@ -14,7 +14,7 @@ import type { JsonTree } from './json-tree.ts';
 import type { Reading } from './origins.ts';
 
 /** A merge that would need more fails. */
-export const TRIALS_MAX = 128;
+const TRIALS_MAX = 128;
 /** More converted values than these, as in a large map, are tried together. */
 const SINGLE_VALUES_MAX = 32;
 
@@ -23,7 +23,7 @@ export interface Trial {
   readonly json: string;
   /** It is the result, if the type reads it without a difference. */
   readonly isLast: boolean;
-  /** It is the step's own value, without any piece. */
+  /** It is the step's own value, with no more pieces than the type needs to read it. */
   readonly isBare?: boolean;
 }
 
@@ -32,34 +32,39 @@ export interface Trial {
  * infinity if the text is no good. Only a schema whose output is not its input has other counts
  * than 0 and infinity.
  */
-export type Merge<Result = string> = Generator<Trial, Result, number>;
+export type Merge<Result> = Generator<Trial, Result, number>;
 
 /**
- * Gives the JSON to store. `now` follows the last of the `readings`. Without `keepsValues`, only
+ * Gives the JSON to store; undefined: JSON can't represent the state.
+ * `now` follows the last of the `readings`. Without `keepsValues`, only
  * unknown fields stay. Throws INVALID_MESSAGE, with a path, if a stored field would be lost.
  */
-export function* mergeState(readings: readonly Reading[], now: JsonTree, keepsValues = true): Merge {
+export function* mergeState(
+  readings: readonly Reading[],
+  now: JsonTree,
+  keepsValues = true,
+): Merge<string | undefined> {
   const draft = new Draft(readings, now, keepsValues);
   const whole = draft.write(() => true);
   const { pieces } = draft;
-  if (pieces.length === 0 && now.json !== undefined) return now.json;
+  if (pieces.length === 0) return now.json;
+  if (whole === undefined) return undefined;
 
   // The stored version 1 and the stored amount in euros read well together, but the step has given
   // version 2. So each converted value is tried without the others.
   const values = pieces.filter(({ type }) => type === 'value' || type === 'number');
-  if (values.length === 0 && whole !== undefined && (yield { json: whole, isLast: true }) === 0) return whole;
+  if (values.length === 0 && (yield { json: whole, isLast: true }) === 0) return whole;
 
-  const differences =
-    now.json === undefined ? Infinity : yield { json: now.json, isLast: false, isBare: true };
-  if (differences === Infinity) {
-    // The schema does not accept its own output, so the step can only pass that back unchanged.
+  const choice = new Choice(draft);
+  // If the schema does not accept its own output, the step can only pass that back unchanged.
+  const retyped = pieces.filter(({ isRetyped }) => isRetyped);
+  if (!(yield* choice.tryBeginning([])) && (retyped.length === 0 || !(yield* choice.tryBeginning(retyped)))) {
     for (const json of new Set([whole, draft.write(() => true, true)]))
       if (json !== undefined && (yield { json, isLast: true }) === 0) return json;
     throw refusal(draft, 'it does not read the new state as the step gave it');
   }
-
-  const choice = new Choice(draft, now.json as string, differences);
-  for (const group of values.length > SINGLE_VALUES_MAX ? [values] : values.map((value) => [value]))
+  const open = values.filter((value) => !choice.has(value));
+  for (const group of open.length > SINGLE_VALUES_MAX ? [open] : open.map((value) => [value]))
     yield* choice.tryAdding(group, false);
   yield* choice.addHarmless(
     pieces.filter(({ type }) => type === 'field' || type === 'spelling'),
@@ -70,17 +75,27 @@ export function* mergeState(readings: readonly Reading[], now: JsonTree, keepsVa
 
 /** The pieces that have proved harmless. */
 class Choice {
-  json: string;
+  json = '';
   readonly #draft: Draft;
   #kept: ReadonlySet<Piece> = new Set();
-  #differences: number;
-  /** The merge needs three trials besides these. */
-  #trials = 3;
+  #differences = Infinity;
+  #trials = 0;
 
-  constructor(draft: Draft, bare: string, differences: number) {
+  constructor(draft: Draft) {
     this.#draft = draft;
-    this.json = bare;
-    this.#differences = differences;
+  }
+
+  has(piece: Piece): boolean {
+    return this.#kept.has(piece);
+  }
+
+  /** Later trials are compared with this one. */
+  *tryBeginning(pieces: readonly Piece[]): Merge<boolean> {
+    const kept = new Set(pieces);
+    const json = this.#draft.write((piece) => kept.has(piece));
+    if (json === undefined) return false;
+    [this.json, this.#kept, this.#differences] = [json, kept, yield { json, isLast: false, isBare: true }];
+    return this.#differences < Infinity;
   }
 
   /** Halves the pieces until it has found each one that the type reads. */

@@ -1,4 +1,5 @@
-import { type JsonTree, placesBy } from './json-tree.ts';
+import { SeriatimError } from '../../contracts/error.ts';
+import { contentOf, type JsonTree, placesBy } from './json-tree.ts';
 
 /** A stored state, and what a type has made of it. */
 export interface Reading {
@@ -24,6 +25,8 @@ export interface Hidden {
 
 /** Links each part of a state that a type has read to the stored part that it comes from. */
 export class Origins {
+  /** The objects and arrays whose text is not the stored one. */
+  readonly differing: JsonTree[] = [];
   /** It leaves out the insides of a part whose text is the stored one. */
   readonly #stored = new Map<JsonTree, JsonTree>();
   readonly #hidden = new Map<JsonTree, Hidden>();
@@ -42,14 +45,35 @@ export class Origins {
     return this.#hidden.get(read);
   }
 
-  /** The objects and arrays that hide something. */
-  hiding(): JsonTree[] {
-    return [...this.#hidden.keys()].filter(({ shape }) => shape !== 'leaf');
+  /** The content of a read part, with the stored values in it. */
+  inputOf(read: JsonTree): string {
+    const withStored = (part: JsonTree): JsonTree => {
+      if (part.shape === 'leaf') return this.#stored.get(part) ?? part;
+      const parts = new Map(Array.from(part.parts, ([key, inner]) => [key, withStored(inner)]));
+      return { shape: part.shape, json: undefined, text: '', parts };
+    };
+    return contentOf(withStored(read));
+  }
+
+  /** For a part whose fate is unclear. Throws INVALID_MESSAGE if it hides something. */
+  refuseLoss(read: JsonTree | undefined): void {
+    const hidden = read && this.#hidden.get(read);
+    if (hidden === undefined) return;
+    const problem = `the stored field ${hidden.path} would be lost: the state's type does not keep it, and it is unclear what has become of its record`;
+    const remedy = 'give such records a field "id", run a worker that knows the field, or replace the state';
+    throw new SeriatimError('INVALID_MESSAGE', `${problem}; ${remedy}`);
+  }
+
+  /** For parts that read alike, and that might be mixed up. Throws unless they are stored alike. */
+  checkInterchangeable(parts: readonly JsonTree[]): void {
+    const forms = new Set(parts.map((read) => contentOf(this.#stored.get(read) ?? read)));
+    if (forms.size > 1) for (const read of parts) this.refuseLoss(read);
   }
 
   #link(read: JsonTree, stored: JsonTree, path: string): Hidden | undefined {
     this.#stored.set(read, stored);
     if (read.json === stored.json) return undefined;
+    if (read.shape !== 'leaf') this.differing.push(read);
     const found: Hidden[] = [];
     if (read.shape === 'leaf' || read.shape !== stored.shape) {
       const conversion = conversionOf(stored, read);

@@ -33,29 +33,30 @@ export function* checkedMerge(
   const outputs = new Map<string, unknown>();
   const read = readings.at(-1)?.read;
   let bare: JsonTree | undefined;
+  /** What is wrong with the handler's own value is a better reason than a failed merge. */
   let misfit: SchemaResult<unknown> = plain;
-  let next: ReturnType<typeof merge.next>;
-  let count = 0;
-  for (;;) {
+  let next = merge.next();
+  while (next.done !== true) {
+    const { json, isBare } = next.value;
+    const result = yield json;
+    if (isBare && (misfit.issues === undefined || result.issues === undefined)) misfit = result;
+    let count = Infinity;
+    if (result.issues === undefined) {
+      outputs.set(json, result.value);
+      const found = snapshotOf(result.value);
+      if (isBare) bare = found;
+      count = differences({ found, now, bare: bare ?? found, read });
+    }
     try {
       next = merge.next(count);
     } catch (error) {
-      // What is wrong with the handler's own value is the better reason.
       fitting(misfit, 'the state');
       throw error;
     }
-    if (next.done === true) break;
-    const { json, isBare } = next.value;
-    const result = yield json;
-    if (isBare) misfit = result;
-    count = Infinity;
-    if (result.issues !== undefined) continue;
-    outputs.set(json, result.value);
-    const found = snapshotOf(result.value);
-    if (isBare) bare = found;
-    count = differences({ found, now, bare: bare ?? found, read });
   }
   const json = next.value;
+  if (json === undefined)
+    return fitting({ issues: plain.issues ?? [{ message: 'it has too many parts' }] }, 'the state');
   return outputs.has(json) ? { json, output: outputs.get(json) } : yield* checkedAlone({ value: json });
 }
 

@@ -45,10 +45,8 @@ class Walk {
     try {
       for (const key of isArray ? Array.from(content.keys(), String) : Object.keys(content)) {
         const value: unknown = Reflect.get(content, key);
-        if (value === undefined && !isArray) {
-          omitted.add(key);
-          continue;
-        }
+        if (value === undefined && !isArray) omitted.add(key);
+        if ((value === undefined || typeof value === 'function') && !isArray) continue;
         const part = this.take(value);
         parts.set(key, part);
         if (part.json === undefined) texts = undefined;

@@ -93,7 +93,12 @@ export class StepState {
     if (!this.#wasRead || this.#current !== stored || stored.type !== 'known' || read === undefined) return;
     const reading = { stored: parseTree(jsonText(stored.json)), read };
     if (!addsField(reading)) return;
-    const texts = checkedMerge({ value: read.json ?? '' }, [reading], read, true);
+    const texts = checkedMerge(
+      read.json === undefined ? writeValue(stored.output) : { value: read.json },
+      [reading],
+      read,
+      true,
+    );
     const store = ({ json }: Checked): void => {
       if (!isSame(parseTree(json), reading.stored)) this.#step.amend(json);
     };

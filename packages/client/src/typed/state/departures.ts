@@ -1,0 +1,124 @@
+import { containersOf, contentOf, hasOtherId, idOf, isSame, type JsonTree, placesBy } from './json-tree.ts';
+import { uniqueValuesOf, valueKey } from './list-alignment.ts';
+import type { Origins } from './origins.ts';
+import type { SameObjects } from './same-objects.ts';
+
+/** A part of the new state that is at the place of no read one. */
+export interface Arrival {
+  readonly now: JsonTree;
+  /** The read object in which it has a new key, or the read list in which it is a new element. */
+  readonly newIn?: JsonTree | undefined;
+  /** It lies in a new record of a stored one's kind, so equal values are no sign of a move. */
+  readonly isInNewRecord?: boolean;
+}
+
+interface Place {
+  readonly parent: JsonTree;
+  readonly key: string;
+}
+
+/** So many kinds of records are compared with each arrival. */
+const KINDS_MAX = 32;
+
+/**
+ * The records that hide a stored field, and have left their places. Such a record has moved if an
+ * arrival has its id or all its values, and is removed if no arrival resembles it. In between, the
+ * methods throw INVALID_MESSAGE.
+ */
+export class Departures {
+  readonly #origins: Origins;
+  readonly #successors: ReadonlyMap<JsonTree, JsonTree>;
+  readonly #records: JsonTree[];
+  readonly #departed: JsonTree[];
+  readonly #byId: Map<string, number[]>;
+  readonly #byContent: Map<string, number[]>;
+  readonly #kinds: JsonTree[];
+  /** By their content: records without an id that count as changed, but might have been replaced. */
+  readonly #changed = new Map<string, JsonTree>();
+  #places: Map<JsonTree, Place> | undefined;
+  #values: ReturnType<typeof uniqueValuesOf> | undefined;
+
+  /** `successors` has the new part for each read one, and grows. */
+  constructor(
+    root: JsonTree,
+    origins: Origins,
+    objects: SameObjects,
+    successors: ReadonlyMap<JsonTree, JsonTree>,
+  ) {
+    this.#origins = origins;
+    this.#successors = successors;
+    this.#records = containersOf(root);
+    const hiding = this.#records.filter((read) => origins.hiddenIn(read) && !objects.isGiven(read));
+    this.#departed = hiding.filter((read) => read !== root && !successors.has(read));
+    this.#byId = placesBy(this.#departed, idOf);
+    this.#byContent = placesBy(this.#departed, contentOf);
+    const inner = hiding.filter((read) => read.shape === 'object' && read !== root);
+    const kinds = new Map(inner.map((read) => [`${[...read.parts.keys()]}`, read]));
+    this.#kinds = [...kinds.values()].slice(0, KINDS_MAX);
+    for (const read of inner) {
+      const isChanged = !isSame(read, successors.get(read) ?? read);
+      if (isChanged && idOf(read) === undefined) this.#changed.set(contentOf(read), read);
+    }
+  }
+
+  /** The record that has moved there. */
+  find({ now, newIn, isInNewRecord }: Arrival): JsonTree | undefined {
+    const [withId, ...others] = this.#byId.get(idOf(now) ?? '')?.slice(0, 2) ?? [];
+    const identified = others.length === 0 ? this.#departed[withId ?? -1] : undefined;
+    if (identified !== undefined && isSameKind(identified, now)) return identified;
+    if (isInNewRecord) return undefined;
+
+    // Within one list, the alignment has decided.
+    const changed = this.#changed.get(contentOf(now));
+    if (changed && (newIn?.shape !== 'array' || this.#placeOf(changed).parent !== newIn))
+      this.#origins.refuseLoss(changed);
+    const places = this.#byContent.get(contentOf(now)) ?? [];
+    const read = this.#departed[places[0] ?? -1];
+    if (read === undefined) return undefined;
+    // The other candidates count only once, which keeps the work linear.
+    this.#origins.checkInterchangeable([
+      read,
+      ...places.splice(1).map((at) => this.#departed[at] as JsonTree),
+    ]);
+    // An equal entry under a new key of a map is a renamed entry, or a stranger.
+    const { parent, key } = this.#placeOf(read);
+    if (newIn?.shape === 'object' && newIn === parent && !this.#successors.get(newIn)?.parts.has(key))
+      this.#origins.refuseLoss(read);
+    return read;
+  }
+
+  hasKindOf(now: JsonTree): boolean {
+    return now.shape === 'object' && this.#kinds.some((read) => isSameKind(read, now));
+  }
+
+  /** After all matches. A stranger with the name or number of a lost record might be a copy of it. */
+  checkStranger({ now, newIn, isInNewRecord }: Arrival): void {
+    if (isInNewRecord || this.#departed.length === 0) return;
+    this.#values ??= uniqueValuesOf(this.#records);
+    for (const [name, { text }] of now.parts) {
+      const read = this.#records[this.#values.get(valueKey(name, text))?.at ?? -1];
+      if (
+        read === undefined ||
+        read === this.#records[0] ||
+        this.#successors.has(read) ||
+        hasOtherId(read, now)
+      )
+        continue;
+      // The keys of a map tell its entries apart.
+      const isOtherEntry = newIn?.shape === 'object' && this.#placeOf(read).parent === newIn;
+      if (isSameKind(read, now) && !isOtherEntry) this.#origins.refuseLoss(read);
+    }
+  }
+
+  /** Not for the root. */
+  #placeOf(read: JsonTree): Place {
+    this.#places ??= new Map(
+      this.#records.flatMap((parent) => Array.from(parent.parts, ([key, part]) => [part, { parent, key }])),
+    );
+    return this.#places.get(read) as Place;
+  }
+}
+
+/** Records of different kinds can share an id or a value, but hardly most of their fields. */
+const isSameKind = (read: JsonTree, now: JsonTree): boolean =>
+  2 * [...now.parts.keys()].filter((key) => read.parts.has(key)).length > read.parts.size;
