@@ -20,7 +20,7 @@ import { Sandbox } from '../../sandbox.ts';
 import { chosen, count } from '../options.ts';
 import { TYPED_CLIENTS, TYPED_PROGRAMS } from '../programs.ts';
 import { Accounts, BACKLOG_MESSAGES } from './accounts.ts';
-import { CASES, firstStateOf, hasUnknownFields } from './cases.ts';
+import { CASES, DEFAULT_CASES, firstStateOf, hasUnknownFields } from './cases.ts';
 
 const CONCURRENCY = 64;
 const TURN_MILLISECONDS = 500;
@@ -106,7 +106,7 @@ function readOptions() {
     options: {
       compare: { type: 'string' },
       clients: { type: 'string' },
-      cases: { type: 'string' },
+      cases: { type: 'string', default: DEFAULT_CASES.join() },
       rounds: { type: 'string', default: '10' },
       'warm-up': { type: 'string', default: '3' },
     },
