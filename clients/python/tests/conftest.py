@@ -9,6 +9,7 @@ import sys
 import threading
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import grpc
 import pytest
@@ -16,6 +17,7 @@ import pytest
 from seriatim import Client
 from seriatim._transport import link
 from seriatim._working import session
+from seriatim.testing import TestBroker
 from seriatim.v1 import (
     broker_pb2 as api,
     broker_pb2_grpc,
@@ -112,6 +114,7 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         self.before, self.after, self.refused = [], [], {}
         self.connections_max, self.connections = 1_000, set()
         self.states = {}  # By group: bytes, or a code that refuses the read.
+        self.merges = []  # Those of each call. The node keeps no field.
         self.report = {"created": True}  # For the Declare calls.
         self.greeting = {}  # The metadata of the last GetCapabilities.
         self.levels = []  # For the next GetCapabilities calls.
@@ -204,6 +207,13 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         self.states[request.group] = request.state
         return subscription_pb2.SetStateResponse()
 
+    def MergeStates(self, request, context):
+        self.merges.append(list(request.merges))
+        if self.before:
+            self.before.pop(0)(context)
+        results = [{"state": merge.state, "last": True} for merge in request.merges]
+        return subscription_pb2.MergeStatesResponse(results=results)
+
     def ListStates(self, request, context):
         state = {"group": request.cursor or "first", "state": b"1"}
         return subscription_pb2.ListStatesResponse(states=[state], next_cursor="" if request.cursor else "second")
@@ -294,6 +304,14 @@ def node():
     node = Node()
     yield node
     node.server.stop(0).wait()
+
+
+@pytest.fixture(scope="session")
+def broker():
+    """A real node, by default the one of this repository."""
+    os.environ.setdefault("SERIATIM_BIN", str(Path(__file__).parent / "../../../packages/cli/bin/seriatim.js"))
+    with TestBroker() as broker:
+        yield broker
 
 
 @pytest.fixture

@@ -53,7 +53,7 @@ def test_none_removes_the_state(stream):
 @pytest.mark.parametrize(
     ("value", "state", "can_park", "outcome", "reason"),
     [
-        (b'"5"', b"", True, api.TASK_OUTCOME_REJECTED, "message 1"),
+        (b'"five"', b"", True, api.TASK_OUTCOME_REJECTED, "message 1"),
         (b"5", b"{}", True, api.TASK_OUTCOME_PARKED, "Account lacks cents"),
         (b"5", b"{}", False, api.TASK_OUTCOME_REJECTED, "Account lacks cents"),
     ],

@@ -10,10 +10,10 @@ from uuid import UUID
 
 import pydantic
 import pytest
+from stored_states import Ledger
 from typing_extensions import TypedDict
 
 from seriatim import JsonCodec, PydanticCodec
-from seriatim._state_fields import StateFields
 
 SEEDS = range(30)
 
@@ -73,21 +73,24 @@ def any_types(random, depth):
         return older | other[0], newer | other[1], lambda: random.choice([make, other[2]])()
     return {
         "record": (older, newer, make),
-        "list": (list[newer], list[newer], lambda: some(make)),  # Nothing is kept inside arrays.
+        "list": (list[older], list[newer], lambda: some(make)),
         "map": (dict[key, older], dict[key, newer], lambda: {SCALARS[key](random): one for one in some(make)}),
         "optional": (older | None, newer | None, lambda: random.choice([make(), None])),
     }[form]
 
 
 @pytest.mark.parametrize("seed", SEEDS)
-def test_a_value_survives_both_codecs_and_an_older_worker(seed, caplog):
+def test_a_value_survives_both_codecs_and_an_older_worker(broker, seed, caplog):
     older, newer, make = record_types(Random(seed), 2 + (seed % 5 == 0))
     codecs = [(codec(older), codec(newer)) for codec in (JsonCodec, PydanticCodec)]
-    for value in [make() for _ in range(5)]:
-        for older_codec, newer_codec in codecs:
+    values = [make() for _ in range(5)]
+    for older_codec, newer_codec in codecs:
+        ledger = Ledger(broker, older_codec, "")
+        for value in values:
             data = newer_codec.encode(value)
             assert [reader.decode(data) for _, reader in codecs] == [value, value]
             assert newer_codec.encode(newer_codec.decode(data)) == data
-            fields, state = StateFields("t/s", older_codec, keeps=True), older_codec.decode(data)
-            assert json.loads(fields.encode(state, fields.unknown_in(state, data))) == json.loads(data)
+            ledger.store(data.decode())
+            ledger.steps.set_state("g", older_codec.decode(data))
+            assert json.loads(ledger.stored()) == json.loads(data)
     assert caplog.messages == []

@@ -1,10 +1,13 @@
-"""A value comes back equal, or the codec warns."""
+"""A value comes back equal, or the codec fails with its path."""
 
+import math
 import pickle
+import re
+import threading
 from collections import Counter, OrderedDict, deque
 from collections.abc import Sequence, Set as AbstractSet
-from dataclasses import dataclass, make_dataclass
-from datetime import UTC, date, datetime, time
+from dataclasses import dataclass, field as dataclass_field, make_dataclass
+from datetime import date, datetime, time, timedelta
 from decimal import Decimal
 from enum import Enum
 from typing import Annotated, Any, Final, Generic, Literal, NamedTuple, NewType, NotRequired, TypeVar
@@ -121,6 +124,10 @@ def test_knows_a_generic_base_and_a_local_class_that_refers_to_itself():
         (str | None, "", None),
         (Noted, '{"note":null}', {}),
         (int, "3.0", 3),
+        (int | None, '"-9007199254740993"', -9007199254740993),
+        (list[Annotated[int, Field(strict=True)]], '["5"]', [5]),
+        (int | str, '"5"', "5"),
+        (datetime, '"2030-01-01T00:00:00.123456000"', datetime(2030, 1, 1, 0, 0, 0, 123456)),
         (int, "1e+21", 10**21),
         (Decimal, "5", Decimal(5)),
         (Decimal | None, "-100.50", Decimal("-100.50")),
@@ -172,52 +179,130 @@ def test_reads_a_field_under_the_name_that_it_writes(codec, extra, aliases, data
 
 @both_codecs
 @pytest.mark.parametrize(
-    ("kind", "field", "value", "warning"),
+    ("kind", "field", "value", "text"),
     [
-        (dict[str, SecretStr], ..., {"private": "private"}, "Box.v.* is a secret"),
-        (str, Field("", exclude=True), "private", "Box.v will be read as another value"),
-        (list[Tag], ..., [OwnedTag(name="a", owner="private")], "OwnedTag, but will be read as Tag"),
-        (list[Any], ..., [date(2030, 1, 1)], "Box.v[] has the type date, but will be read as str"),
+        (dict[str, SecretStr], ..., {"key": "private"}, "Box.v.key is a secret"),
+        (str, Field("", exclude=True), "private", "Box.v would be read as another value"),
+        (list[Tag], ..., [OwnedTag(name="a", owner="private")], "Box.v[0]: a OwnedTag would be read as Tag"),
+        (list[Any], ..., [1, date(2030, 1, 1)], "Box.v[1]: a date would be read as str"),
+        (Annotated[int, pydantic.AfterValidator(lambda v: v * 2)], ..., 1, "Box.v would be read as another value"),
+        (list[str], ..., ["private\ud800"], "Box.v[0] is not valid Unicode"),
+        (float, ..., math.nan, "Box.v is NaN or infinite"),
+        (float | None, ..., math.inf, "Box.v is NaN or infinite"),
+        (Any, ..., {"a": [math.nan]}, "Box.v.a[0] is NaN or infinite"),
     ],
 )
-def test_warns_once_if_a_value_will_come_back_changed(codec, kind, field, value, warning, caplog):
+def test_refuses_a_value_that_would_come_back_changed(codec, kind, field, value, text):
     model = model_of(kind, field)
-    data = b"".join(map(codec(model).encode, [model(v=value)] * 2))
-    [text] = caplog.messages
-    assert warning in text
-    assert "private" not in text
-    assert b':"private"' not in data
+    with pytest.raises((TypeError, ValueError), match=re.escape(text)) as caught:
+        codec(model).encode(model(v=value))
+    assert "private" not in str(caught.value)
+
+
+@both_codecs
+def test_writes_a_secret_that_has_a_serializer(codec):
+    model = model_of(Annotated[SecretStr, PlainSerializer(SecretStr.get_secret_value)])
+    assert codec(model).encode(model(v="made-up")) == b'{"v":"made-up"}'
+
+
+@both_codecs
+def test_refuses_a_changed_private_attribute(codec):
+    class Member(BaseModel):
+        _lock = pydantic.PrivateAttr(default_factory=threading.Lock)
+        _has_bonus = False
+
+    member = Member()
+    assert codec(Member).encode(member) == b"{}"
+    member._has_bonus = True
+    with pytest.raises(ValueError, match=r"Member\._has_bonus is private"):
+        codec(Member).encode(member)
+
+
+@both_codecs
+def test_the_equality_of_a_class_hides_no_change(codec):
+    class User(BaseModel):
+        key: SecretStr
+
+        def __eq__(self, other):
+            return True
+
+    @dataclass
+    class Visit:
+        day: Any = dataclass_field(compare=False)
+
+    with pytest.raises(ValueError, match=r"User\.key is a secret"):
+        codec(User).encode(User(key="made-up"))
+    with pytest.raises(TypeError, match=r"Visit\.day"):
+        codec(Visit).encode(Visit(date(2030, 1, 1)))
+
+
+@pytest.mark.parametrize(
+    ("kind", "value", "text"),
+    [(Noted, {"other": 1}, "Noted.other would be lost"), (Any, {"a": [1j]}, ".a[0]: JSON can't hold")],
+)
+def test_names_what_the_type_has_no_place_for(kind, value, text):
+    with pytest.raises(TypeError, match=re.escape(text)):
+        JsonCodec(kind).encode(value)
 
 
 def test_reads_a_model_that_pydantic_builds_late():
     assert PydanticCodec(model_of(Decimal, defer_build=True)).decode(b'{"v":1.5}').v == Decimal("1.5")
 
 
-def test_sends_a_message_that_only_another_type_can_read(caplog):
+def test_refuses_a_message_that_its_type_cannot_read():
     model = model_of(int, Field(ge=0))
-    assert PydanticCodec(model).encode(model.model_construct(v=-1)) == b'{"v":-1}'
-    assert "can't read" in caplog.text
+    with pytest.raises(ValueError, match=r"Box\.v: greater_than_equal"):
+        PydanticCodec(model).encode(model.model_construct(v=-1))
 
 
-def test_a_field_for_other_readers_does_not_make_a_value_unreadable(caplog):
+def test_does_not_replace_an_unreadable_renamed_field_by_its_default():
     model = model_of(Annotated[int, PlainSerializer(lambda v: f"{v} EUR")], Field(0, serialization_alias="shown"))
-    assert PydanticCodec(model).decode(b'{"shown":"5 EUR"}').v == 0
-    assert "alias" in caplog.text
+    with pytest.raises(ValueError, match=r"Box\.v: int_parsing"):
+        PydanticCodec(model).decode(b'{"shown":"5 EUR"}')
 
 
 @both_codecs
 @pytest.mark.parametrize(
-    ("kind", "data", "warning"),
+    ("kind", "text", "problem"),
     [
-        (float, b"1234567890.123456789012", "rounded"),
-        (Any, b'{"a":[-0.1234567890123456789012]}', "rounded"),
-        (datetime, b'"2030-01-01T00:00:00.123456789Z"', "nanoseconds"),
+        (float, b"1234567890.123456789012", "Box.v has more digits"),
+        (float, b"1e400", "Box.v has more digits"),
+        (float, b"1e-400", "Box.v has more digits"),
+        (float, b"1234567890123456789", "Box.v has more digits"),
+        (float, b'"1234567890123456789"', "Box.v has more digits"),
+        (Any, b'{"a":[0.5,-0.1234567890123456789012]}', "Box.v.a[1] has more digits"),
+        (set[float], b"[3.5,0.1000000000000000000001,1.5]", "Box.v[1] has more digits"),
+        (int, b"9007199254740993.5", "Box.v would be rounded"),
+        (int | str, b"9007199254740993.0", "Box.v would be rounded"),
+        (Annotated[int, BeforeValidator(lambda n: n)], b"1.23456789012345e+18", "Box.v would be rounded"),
+        (Decimal | str, b"1234567890.123456789012", "Box.v would be rounded"),
+        (datetime, b'"2030-01-01T00:00:00.123456789Z"', "Box.v has nanoseconds"),
+        (list[time], b'["00:00:00.000000001"]', "Box.v[0] has nanoseconds"),
+        (timedelta, b'"PT1.123456789S"', "Box.v has nanoseconds"),
+        (list[str], b'["a","\xff"]', "Box.v[1] is not valid Unicode"),
     ],
 )
-def test_warns_once_if_it_reads_fewer_digits(codec, kind, data, warning, caplog):
-    list(map(codec(kind).decode, [data] * 2))
-    [text] = caplog.messages
-    assert warning in text
+@pytest.mark.parametrize("name", ["v", "alias"])
+def test_refuses_what_it_would_read_as_another_value(codec, kind, text, problem, name):
+    with pytest.raises(ValueError, match=re.escape(problem.replace("Box.v", f"Box.{name}"))):
+        codec(model_of(kind, Field(alias=name))).decode(b'{"%s":%s}' % (name.encode(), text))
+
+
+@both_codecs
+@pytest.mark.parametrize("name", ["v", "alias"])
+@pytest.mark.parametrize(
+    ("kind", "text", "longer"),
+    [(float, "0.1", "0.1000000000000000000001"), (time, '"09:00:00"', '"09:00:00.000000001"')],
+)
+def test_the_digits_of_a_dropped_field_do_not_count(codec, kind, text, longer, name):
+    one = codec(model_of(kind, Field(alias=name)))
+    assert one.decode(f'{{"{name}":{text},"x":{longer}}}'.encode()) == one.decode(f'{{"{name}":{text}}}'.encode())
+
+
+@both_codecs
+def test_a_dropped_field_does_not_excuse_a_rounded_one(codec):
+    with pytest.raises(ValueError, match=r"Box\.v has more digits"):
+        codec(make_dataclass("Box", [("v", float)])).decode(b'{"v":0.1000000000000000000001,"x":0.1}')
 
 
 @both_codecs
@@ -227,7 +312,6 @@ def test_warns_once_if_it_reads_fewer_digits(codec, kind, data, warning, caplog)
         (set[str] | None, LETTERS, SORTED),
         (RootModel[frozenset[str]], LETTERS, SORTED),
         (dict[int, Sequence[set[str]]], {1: [LETTERS]}, f'{{"1":[{SORTED}]}}'),
-        (Any, {"a": model_of(set[str])(v=LETTERS)}, f'{{"a":{{"v":{SORTED}}}}}'),
         # These have one order in all processes, and stored ids depend on it.
         (set[int], {8, 1}, "[8,1]"),
         (set[str] | list[str], ["b", "a"], '["b","a"]'),
@@ -240,16 +324,17 @@ def test_a_set_in_a_model_has_the_same_bytes_in_each_process(codec, kind, value,
 
 
 def test_sorting_a_set_changes_no_other_byte():
-    rest = [1e-7, 1e21, -0.0, 2**70, 'é\x00\x7f"/\u2028', datetime(2030, 1, 1, tzinfo=UTC)]
-    assert PydanticCodec(Any).encode([LETTERS, rest]) == pydantic.TypeAdapter(Any).dump_json([sorted(LETTERS), rest])
+    rest = [1e-7, 1e21, -0.0, 2**70, 'é\x00\x7f"/\u2028']
+    codec = PydanticCodec(tuple[set[str], list[int | float | str]])
+    assert codec.encode((LETTERS, rest)) == pydantic.TypeAdapter(Any).dump_json([sorted(LETTERS), rest])
 
 
 @both_codecs
-def test_a_validator_that_fails_on_a_renamed_field_only_causes_a_warning(codec, caplog):
+def test_a_validator_that_fails_on_a_renamed_field_refuses_the_value(codec):
     model = model_of(Annotated[int, BeforeValidator(lambda text: text.strip("$"))], Field(0, validation_alias="price"))
     one = codec(model)
-    assert one.decode(one.encode(model(price="$5"))).v == 0
-    assert "alias" in caplog.text
+    with pytest.raises(ValueError, match="AttributeError; it must accept v as"):
+        one.encode(model(price="$5"))
     with pytest.raises(AttributeError):
         one.decode(b'{"price":5}')
 
@@ -274,15 +359,3 @@ def test_an_int_of_a_model_is_exact_in_any_spelling(codec, text, caplog):
     model = pydantic.create_model("Model", n=(int | None, ...))
     assert codec(model).decode(f'{{"n":{text}}}'.encode()).n == Decimal(text)
     assert caplog.messages == []
-
-
-@both_codecs
-@pytest.mark.parametrize(
-    ("kind", "fraction"), [(int, 5), (int | str, 0), (Annotated[int, BeforeValidator(lambda n: n)], 0)]
-)
-def test_warns_once_of_an_int_that_a_model_rounds(codec, kind, fraction, caplog):
-    decode = codec(pydantic.create_model("Model", n=(kind, ...))).decode
-    for _ in range(2):
-        decode(b'{"n":9007199254740993.%d}' % fraction)
-    [text] = caplog.messages
-    assert "rounded" in text

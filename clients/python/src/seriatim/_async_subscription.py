@@ -71,7 +71,8 @@ class AsyncSubscription(Generic[V, S, R]):
     async def set_state(self, group: str, state: S | None, *, head_sequence: int = 0, **audit: Unpack[Audit]) -> None:
         """Corrects or removes a state. With `head_sequence`, it overwrites no later step.
 
-        It stores exactly this state, and warns once if that drops unknown fields.
+        The stored fields that the type does not declare remain, unless it can't read the stored
+        state. `Client.admin.set_state` stores exactly its bytes.
         """
         blocking = self._blocking
         await in_thread(self._pool, lambda: blocking.set_state(group, state, head_sequence=head_sequence, **audit))

@@ -127,9 +127,7 @@ class AsyncTopic(Generic[V]):
         self, name: str, *, state: object = None, reply: object = None, keep_unknown_fields: bool = False
     ) -> AsyncSubscription[V, Any, Any]:
         """Names a subscription. `Topic.subscription` describes the keywords."""
-        return AsyncSubscription(
-            self._blocking.subscription(name, state=state, reply=reply, keep_unknown_fields=keep_unknown_fields)
-        )
+        return AsyncSubscription(self._blocking.subscription(name, state=state, reply=reply))
 
 
 def _future() -> LoopFuture:

@@ -15,6 +15,7 @@ from ._codecs import Codec, codec_for
 from ._errors import SendsLostError, require
 from ._producer import Producer, flush_all
 from ._replies import ReplyWaits
+from ._state_merges import StateMerges
 from ._tracing import Tracing
 from ._transport.credentials import Credentials
 from ._transport.link import Link
@@ -61,6 +62,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         require(tracing is None or hasattr(tracing, "start_send"), "`tracing` must be a tracer such as OpenTelemetry()")
         self._link = Link(addresses, Credentials(addresses, token, tls, certificate, allow_plaintext_token))
         self._watch = StreamWatch(self._link)
+        self._merges = StateMerges(self._link)
         self._tracing = tracing
         self._producers: weakref.WeakSet[Producer] = weakref.WeakSet()
         self._shared_producer: Producer | None = None

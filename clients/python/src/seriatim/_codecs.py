@@ -1,19 +1,19 @@
 """Turns values into bytes and back."""
 
-import contextlib
 import functools
 import json
 from abc import abstractmethod
-from typing import Any, Generic, Protocol, TypeVar, overload, runtime_checkable
+from typing import Any, Generic, Protocol, TypeGuard, TypeVar, overload, runtime_checkable
 
 from ._errors import BadTypeError, InvalidArgumentError, SeriatimError
 from ._json.annotated_shapes import shape_of
-from ._json.changes import INCOMPARABLE, Changes, differences_of
+from ._json.changes import check_leaves, check_unchanged, compares_all_fields, is_equal
 from ._json.exact import compact, read_exactly, write_exactly
 from ._json.models import has_part, is_pydantic_model, is_verbatim, validated
 from ._json.parsers import parser_of
-from ._json.plain import check_classes, check_finite, plain_of
+from ._json.plain import plain_of
 from ._json.pydantic_shapes import shape_of_schema
+from ._json.rounding import Rounding
 from ._json.set_order import sort_sets
 from ._json.shapes import Link, Shape, Struct
 from ._json.spellings import Spellings
@@ -37,59 +37,52 @@ class Codec(Protocol[V]):
         """Gives the value of bytes."""
 
 
-class UnreadableStateError(ValueError):
-    """The type writes this state, but can't read it. The step may still store another."""
+class UnreadableValueError(ValueError):
+    """The type writes this value, but can't read it. A step may still store another state."""
 
 
 class TypedJson(Generic[V]):
-    """What both JSON codecs do: read other languages' spellings, and warn if a value changes."""
+    """What both JSON codecs do: read other languages' spellings, and refuse to change a value."""
 
     def __init__(self, kind: object, shape: Shape):
         self._type_name = kind.__name__ if isinstance(kind, type) else "value"
         self._shape = shape
 
     def encode(self, value: V, /) -> bytes:
-        """Raises TypeError or ValueError if the value does not fit the type."""
-        return self._write(value, is_state=False)
+        """Raises TypeError or ValueError if the value does not fit, or would come back changed."""
+        return self._write(value)
 
     def decode(self, data: bytes, /) -> V:
-        """Raises ValueError if the bytes do not fit the type."""
+        """Raises ValueError if the bytes do not fit the type, or if it would round a value."""
         if type(data) is not bytes:
             data = bytes_of(data)
-        is_rewritten = self._spellings.may_be_misread(data)
-        value: V = self._try_spellings(data, is_rewritten, may_misread=True)
-        if is_rewritten or self._changes.has_inexact_types:
-            self._changes.check_read(data, value)
+        try:
+            value: V = self._read(data)
+        except ValueError:
+            self._check_utf8(data)
+            raise
+        self._rounding.check(data, value)
         return value
 
     @abstractmethod
-    def _write(self, value: V, *, is_state: bool) -> bytes: ...
+    def _write(self, value: V) -> bytes: ...
+
+    @abstractmethod
+    def _write_unchecked(self, value: V, source: bytes) -> bytes:
+        """Writes a value that was just decoded from `source`."""
 
     @abstractmethod
     def _read_as_spelled(self, data: bytes) -> Any: ...
 
-    def _writes_again(self, value: V, data: bytes) -> bool:
-        """True if a quick check shows that the value holds all of the bytes that it came from."""
-        return False
-
-    def _read(self, data: bytes, *, may_misread: bool) -> Any:
-        return self._try_spellings(data, self._spellings.may_be_misread(data), may_misread=may_misread)
-
-    def _try_spellings(self, data: bytes, is_rewritten: bool, *, may_misread: bool) -> Any:
+    def _read(self, data: bytes) -> Any:
         """Leniency comes second, so that it can't change how a union reads what fits already."""
         try:
-            return self._read_rewritten(data, is_lenient=False) if is_rewritten else self._read_as_spelled(data)
+            if self._spellings.may_be_misread(data):
+                return self._read_rewritten(data, is_lenient=False)
+            return self._read_as_spelled(data)
         except ValueError:
             pass
-        try:
-            return self._read_rewritten(data, is_lenient=True)
-        except ValueError:
-            if is_rewritten and may_misread:
-                with contextlib.suppress(ValueError):
-                    value = self._read_as_spelled(data)
-                    self._changes.warn(" fits only without a field that has an alias, or with a rounded number")
-                    return value
-            raise
+        return self._read_rewritten(data, is_lenient=True)
 
     def _read_rewritten(self, data: bytes, *, is_lenient: bool) -> Any:
         """A validator can fail on a kind of value that only the new spelling gives it."""
@@ -98,33 +91,28 @@ class TypedJson(Generic[V]):
         except (TypeError, AttributeError) as error:
             name = type(error).__name__
         self._read_as_spelled(data)  # If the given bytes fail too, their error counts.
-        raise ValueError(f"a validator of {self._type_name} raised {name}")
+        fields = ", ".join(self._spellings.renamed) or "each field"
+        raise ValueError(f"a validator of {self._type_name} raised {name}; it must accept {fields} as it is written")
 
-    def _read_back(self, value: V, data: bytes, is_state: bool) -> Any:
-        """An aliased field that the application converts can be meant for other readers only."""
+    def _read_back(self, value: V, data: bytes) -> Any:
         try:
-            return self._read(data, may_misread=not is_state or self._has_writers or self._converts_renamed)
-        except ValueError:
-            if self._spellings.has_renamed:  # A default can break the constraints of its own field.
-                with contextlib.suppress(ValueError):
-                    if (read := self._read_as_spelled(data)) == value:
-                        return read
-            raise
+            return self._read(data)
+        except ValueError as error:
+            problem = str(error)
+        check_leaves(self._type_name, value)
+        remedy = "check its constraints and serializers"
+        raise UnreadableValueError(f"the type can't read what it has written ({problem}); {remedy}")
 
-    def _reads_alike(self, state: V, data: bytes, merged: bytes) -> bool:
-        """True if the members that `merged` adds to `data` don't change what is read."""
+    def _check_unchanged(self, value: V, read: Any, data: bytes) -> None:
+        if not (self._compares_all_fields and is_equal(value, read)):
+            check_unchanged(self._type_name, value, read, lambda: self._read(data))
+
+    def _check_utf8(self, data: bytes) -> None:
+        """Names the field that has the invalid bytes."""
         try:
-            read = self._read_back(state, merged, is_state=True)
-            if not differences_of(state, read):
-                return True
-            # What differs without these members too, such as a time of reading, is not their fault.
-            before, read, after = (self._read_back(state, one, is_state=True) for one in (data, merged, data))
-            differences = differences_of(before, read)
-            if INCOMPARABLE in differences and self.encode(before) != self.encode(read):
-                return False
-        except Exception:  # A validator can raise anything.
-            return False
-        return differences <= differences_of(before, after)
+            data.decode()
+        except UnicodeDecodeError:
+            check_leaves(self._type_name, json.loads(data.decode(errors="surrogateescape")))
 
     # These wait for the first value, because a model can refer to one that is declared later.
     @functools.cached_property
@@ -132,24 +120,12 @@ class TypedJson(Generic[V]):
         return Spellings(self._shape)
 
     @functools.cached_property
-    def _changes(self) -> Changes:
-        return Changes(self._type_name, self._shape)
+    def _rounding(self) -> Rounding:
+        return Rounding(self._type_name, self._shape)
 
     @functools.cached_property
-    def _has_writers(self) -> bool:
-        return any(isinstance(one, Link) and one.has_writer for one in self._shape.reach)
-
-    @functools.cached_property
-    def _converts_renamed(self) -> bool:
-        """True if a validator gets the plain value of a renamed field, or an object with one."""
-        readers = [one for one in self._shape.reach if isinstance(one, Link) and one.has_reader]
-        structs = [one for one in self._shape.reach if isinstance(one, Struct)]
-        return any(
-            reader in field.shape.reach or struct in reader.reach
-            for struct in structs
-            for field in struct.renamed
-            for reader in readers
-        )
+    def _compares_all_fields(self) -> bool:
+        return compares_all_fields(self._shape)
 
 
 class JsonCodec(TypedJson[V]):
@@ -170,19 +146,19 @@ class JsonCodec(TypedJson[V]):
         super().__init__(kind, shape_of(kind))
         self._parse = parser_of(self._shape)
 
-    def _write(self, value: V, *, is_state: bool) -> bytes:
-        plain = plain_of(value)
-        data = compact(plain).encode()
+    def _write(self, value: V) -> bytes:
         try:
-            read = self._read_back(value, data, is_state) if self._spellings.has_renamed else self._parse(plain)
-        except ValueError as error:
-            if not (is_state and self._spellings.has_renamed):
-                raise
-            check_classes(value, self._parse(plain))  # What fits in no spelling fails at once.
-            raise UnreadableStateError(str(error)) from None
-        check_classes(value, read)
-        self._changes.check_written(value, read)
+            plain = plain_of(value)
+            data = compact(plain).encode()
+        except (TypeError, ValueError):
+            check_leaves(self._type_name, value, plain_of)
+            raise
+        read = self._read_back(value, data) if self._spellings.renamed else self._parse(plain)
+        self._check_unchanged(value, read, data)
         return data
+
+    def _write_unchecked(self, value: V, source: bytes) -> bytes:
+        return compact(plain_of(value)).encode(errors="backslashreplace")
 
     def _read_as_spelled(self, data: bytes) -> Any:
         return self._parse(json.loads(data))
@@ -191,7 +167,7 @@ class JsonCodec(TypedJson[V]):
 class PydanticCodec(TypedJson[V]):
     """JSON, for any type that Pydantic 2 can validate. It needs the extra `seriatim[pydantic]`.
 
-    It reads back what it writes, so validators also run then. It warns once if a value would come
+    It reads back what it writes, so validators also run then. It refuses a value that would come
     back changed, as a secret does. A step fails if its final state would not come back at all.
     """
 
@@ -213,23 +189,28 @@ class PydanticCodec(TypedJson[V]):
     def _find_shape(self) -> Shape:
         return shape_of_schema(self._adapter.core_schema)
 
-    def _write(self, value: V, *, is_state: bool) -> bytes:
-        data = self._adapter.serializer.to_json(value, by_alias=True, round_trip=True, warnings="error")
-        if self._may_have_floats and b"null" in data:
-            check_finite(self._adapter.dump_python, value)
-        if self._is_verbatim and self._comes_back(value, data):
-            return data
-        if self._shape.may_have_sets and b"[" in data and sort_sets(self._shape, value, plain := read_exactly(data)):
-            data = write_exactly(plain)
+    def _write(self, value: V) -> bytes:
         try:
-            read = self._read_back(value, data, is_state)
-        except Exception as error:
-            if is_state and isinstance(error, ValueError):
-                raise UnreadableStateError(str(error)) from None
-            # A message's reader can have another type. The error stays out, because it names keys.
-            self._changes.warn(" can't read a value that it has written; check its constraints and serializers")
-        else:
-            self._changes.check_written(value, read)
+            data = self._adapter.serializer.to_json(value, by_alias=True, round_trip=True, warnings="error")
+        except ValueError:
+            check_leaves(self._type_name, value)
+            raise
+        may_hide_nan = self._may_have_floats and b"null" in data
+        if self._is_verbatim and not may_hide_nan and self._comes_back(value, data):
+            return data
+        data = self._with_sorted_sets(value, data)
+        self._check_unchanged(value, self._read_back(value, data), data)
+        return data
+
+    def _write_unchecked(self, value: V, source: bytes) -> bytes:
+        if self._has_iterators:
+            value = self._read(source)
+        data = self._adapter.serializer.to_json(value, by_alias=True, round_trip=True, warnings=False)
+        return data if data == source else self._with_sorted_sets(value, data)
+
+    def _with_sorted_sets(self, value: V, data: bytes) -> bytes:
+        if self._shape.may_have_sets and b"[" in data and sort_sets(self._shape, value, plain := read_exactly(data)):
+            return write_exactly(plain)
         return data
 
     def _read_as_spelled(self, data: bytes) -> Any:
@@ -243,14 +224,6 @@ class PydanticCodec(TypedJson[V]):
                 value, by_alias=True, round_trip=True, serialize_as_any=True
             )
         except Exception:  # The full check reports it.
-            return False
-
-    def _writes_again(self, value: V, data: bytes) -> bool:
-        if self._has_writers or self._has_iterators:
-            return False
-        try:
-            return data == self._adapter.serializer.to_json(value, by_alias=True, round_trip=True, warnings=False)
-        except ValueError:
             return False
 
     @functools.cached_property
@@ -296,6 +269,17 @@ def encoded(codec: Codec[V], value: V) -> bytes:
     except (TypeError, ValueError) as error:
         kind = BadTypeError if isinstance(error, TypeError) else InvalidArgumentError
         raise kind("INVALID_MESSAGE", f"the value can't be encoded: {error}") from error
+
+
+def is_json_codec(codec: Codec[Any]) -> TypeGuard[TypedJson[Any]]:
+    """False for a subclass that makes its own bytes."""
+    kind: Any = type(codec)
+    return isinstance(codec, TypedJson) and kind.encode is TypedJson.encode and kind.decode is TypedJson.decode
+
+
+def unchecked_bytes(codec: Codec[V], value: V, source: bytes) -> bytes:
+    """Encodes a value that was just decoded from `source`, as cheaply as possible."""
+    return codec._write_unchecked(value, source) if is_json_codec(codec) else codec.encode(value)
 
 
 def codec_for(kind: object) -> Codec[Any]:

@@ -6,12 +6,11 @@ from datetime import datetime
 from typing import Any, Generic, NamedTuple, Protocol, TypeVar
 
 from ._arguments import count_of, flag_of, instance_of, unreadable
-from ._codecs import Codec, UnreadableStateError
+from ._codecs import Codec, UnreadableValueError
 from ._errors import Park, Reject, require
-from ._json.unknown_fields import Unknown
 from ._message_id import timer_parts
 from ._record import Record
-from ._state_fields import StateFields
+from ._stored_state import StoredState
 from ._task import Task
 from ._time import Duration
 from ._timers import CancelTimer, Timer, change_of
@@ -27,7 +26,6 @@ class Codecs(NamedTuple):
     message: Codec[Any]
     state: Codec[Any]
     reply: Codec[Any]
-    state_fields: StateFields | None = None
 
 
 class Target(Protocol[V]):
@@ -100,15 +98,13 @@ class Step(Delivery[V], Generic[V, S, R]):
     together with the acknowledgement. If the handler raises, none of them takes effect.
     """
 
-    _unknown: Unknown | None = None
-
     def __init__(self, task: Task, codecs: Codecs):
         try:
             self._state: S | None = codecs.state.decode(task.state) if task.state else None
         except ValueError as error:
             raise Park(f"the group's state can't be decoded: {error}") from error
-        if task.state and codecs.state_fields:
-            self._unknown = codecs.state_fields.unknown_in(self._state, task.state)
+        if task.state:
+            task._stored = StoredState.of(codecs.state, task.state, self._state)
         super().__init__(task, codecs)
 
     @property
@@ -119,28 +115,27 @@ class Step(Delivery[V], Generic[V, S, R]):
     def set_state(self, state: S | None) -> None:
         """Stores the state as it is now, up to 64 KiB. None removes it.
 
-        With `keep_unknown_fields`, the stored fields that the type does not declare remain.
-        The step fails if a Pydantic model can't read the last state that the handler has set.
+        The stored fields that the type does not declare remain, or the step fails.
+        It also fails if a Pydantic model can't read the last state that the handler has set.
         """
-        self._store(state, None if state is None else self._unknown)
+        self._store(state, keeps_fields=True)
 
     def replace_state(self, state: S | None) -> None:
-        """Stores exactly this state, and drops unknown fields without a warning. For migrations."""
-        self._store(state, None)
+        """Stores exactly this state, and drops unknown fields. For migrations."""
+        self._store(state, keeps_fields=False)
 
-    def _store(self, state: S | None, unknown: Unknown | None) -> None:
-        effects, fields = self._task.effects, self._codecs.state_fields
+    def _store(self, state: S | None, *, keeps_fields: bool) -> None:
+        effects = self._task.effects
         try:
-            if state is None:
-                effects.state = b""
-            else:
-                effects.state = fields.encode(state, unknown) if fields else self._codecs.state.encode(state)
-        except UnreadableStateError as error:
+            effects.state = b"" if state is None else self._codecs.state.encode(state)
+        except UnreadableValueError as error:
             self._task._state_fault = f"the next step could not read this state: {error}"
         else:
             effects.clears_state = not effects.state
             self._task._state_fault = ""
-        self._state, self._unknown = state, unknown
+        self._state = state
+        if not keeps_fields or effects.clears_state:
+            self._task._stored = None
 
     def emit(
         self,

@@ -15,6 +15,7 @@ from ._log import log
 from ._producer import Producer
 from ._receipt import Receipt
 from ._step import Codecs, Step
+from ._stored_state import StoredState, may_have_fields
 from ._task import Task
 from ._time import Duration
 from ._wire import message_of
@@ -40,7 +41,6 @@ V = TypeVar("V")
 S = TypeVar("S")
 R = TypeVar("R")
 PAGE_GROUPS = 1000
-CORRECTION_READ_SECONDS_MAX = 1
 _SETTINGS = subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR
 
 
@@ -159,18 +159,15 @@ class Subscription(Generic[V, S, R]):
     def set_state(self, group: str, state: S | None, *, head_sequence: int = 0, **audit: Unpack[Audit]) -> None:
         """Corrects or removes a state. With `head_sequence`, it overwrites no later step.
 
-        It stores exactly this state, and warns once if that drops unknown fields.
+        The stored fields that the type does not declare remain, unless it can't read the stored
+        state. `Client.admin.set_state` stores exactly its bytes.
         """
-
-        def fetch_stored() -> bytes:
-            return self._admin.get_state(self.topic, self.name, group, timeout=CORRECTION_READ_SECONDS_MAX).state
-
-        data = b"" if state is None else self._codecs.state.encode(state)
-        fields = self._codecs.state_fields
-        dropped = fields.dropped_by_correction(state, data, fetch_stored) if fields and data else None
+        data = b"" if state is None else encoded(self._codecs.state, state)
+        if may_have_fields(data) and (stored := self._stored_state(group)) and (merge := stored.merge_with(data)):
+            data = b""
+            while not data:
+                data = merge.take(self._client._merges.submit(merge.request).result())
         self._admin.set_state(self.topic, self.name, group, state=data, head_sequence=head_sequence, **audit)
-        if fields and dropped:
-            fields.warn_of_correction(dropped)
 
     def waiting_groups(
         self, *, kind: WaitKind = WaitKind.UNSPECIFIED, prefix: str = "", with_retrying: bool = True
@@ -269,6 +266,21 @@ class Subscription(Generic[V, S, R]):
             text = "subscription %s of topic %s misses up to %d messages that retention has removed"
             log.warning(text, self.name, self.topic, removed)
         return declaration
+
+    def _stored_state(self, group: str) -> StoredState | None:
+        """None also for a state that can't be read, because a correction repairs that."""
+        try:
+            data = self._admin.get_state(self.topic, self.name, group).state
+        except SeriatimError as error:
+            if error.code != "RECORDS_DAMAGED":
+                raise
+            return None
+        try:
+            return StoredState.of(self._codecs.state, data, self._codecs.state.decode(data)) if data else None
+        except OSError:  # A codec that asks a server has not judged the bytes.
+            raise
+        except Exception:
+            return None
 
     def _decode_state(self, group: str, data: bytes, code: str = "") -> S:
         if code:

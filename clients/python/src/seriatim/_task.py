@@ -6,6 +6,7 @@ from datetime import datetime
 from typing import TYPE_CHECKING
 
 from ._message_id import LazyId, Origin, message_id_of, timer_parts
+from ._stored_state import StoredState
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
 from .v1 import message_pb2
@@ -69,6 +70,10 @@ class Task:
 
     # Why the step's latest state can't be stored. An annotation would make it a public field.
     _state_fault = ""
+    if TYPE_CHECKING:
+        _stored: StoredState | None = field(default=None, init=False)
+    else:
+        _stored = None  # What the step's new state must be merged with.
 
     @property
     def route_epoch(self) -> int:

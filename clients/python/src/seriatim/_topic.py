@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from concurrent.futures import Future
 from typing import Any, Generic, TypedDict, TypeVar, Unpack, overload
 
-from ._arguments import OMITTED, flag_of, list_of, name_of
+from ._arguments import OMITTED, list_of, name_of
 from ._client import Client
 from ._codecs import Codec, codec_for, encoded
 from ._declaration import Declaration, declaration_of
@@ -21,7 +21,6 @@ from ._receipt import Receipt
 from ._record import Record
 from ._sending.futures import SendFuture, ThreadFuture
 from ._sending.send import Send
-from ._state_fields import state_fields_for
 from ._step import Codecs
 from ._subscription import Subscription
 from ._timers import CancelTimer, Timer, change_of
@@ -204,16 +203,10 @@ class Topic(Generic[V]):
     ) -> Subscription[V, Any, Any]:
         """Names a subscription. For steps, give the types or codecs of its state and replies.
 
-        With `keep_unknown_fields`, a step keeps the fields of a JSON state that its type does not
-        declare, while their object remains and has the same type. It keeps nothing inside arrays.
-        The subscription warns once when a step loses such a field.
+        `keep_unknown_fields` is deprecated and has no effect: a step always keeps such fields.
         """
         name_of(name, "name", "INVALID_SUBSCRIPTION")
-        state_codec = codec_for(state)
-        fields = state_fields_for(
-            f"{self.name}/{name}", state_codec, flag_of(keep_unknown_fields, "keep_unknown_fields")
-        )
-        codecs = Codecs(self.codec, state_codec, codec_for(reply), fields)
+        codecs = Codecs(self.codec, codec_for(state), codec_for(reply))
         has_steps = state is not None or reply is not None
         return Subscription(self._client, self._producer, self.name, name, codecs, has_steps)
 

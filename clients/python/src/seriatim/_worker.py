@@ -23,6 +23,7 @@ from ._worker_status import WorkerState, WorkerStatus
 from ._working.job import Setup
 from ._working.session import Session
 from ._working.signals import stop_on_signals, waking
+from ._working.step_merge import StepMerges
 from .v1.work_pb2 import WorkOpen
 
 if TYPE_CHECKING:
@@ -205,6 +206,7 @@ class Worker:
             context,
             start_span,
             is_async,
+            StepMerges(name, self.client._merges),
         )
 
         def serve() -> None:

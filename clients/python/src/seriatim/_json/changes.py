@@ -1,123 +1,124 @@
-"""Warns when JSON changes a value. A warning names fields and types, but no values or keys."""
+"""Refuses a value that would come back changed. An error names the path, but no value."""
 
-import re
-from collections.abc import Iterator, Mapping
-from datetime import datetime, time
+import dataclasses
+import math
+from collections import deque
+from collections.abc import Callable, Iterator, Mapping
+from datetime import datetime
 from decimal import Decimal
-from typing import Any
+from typing import Any, NamedTuple
 
-from .._log import log
-from .contents import attributes_of, extras_of, leaves_of
-from .exact import EXACT_INTEGER_MAX, Number, may_have_large_float, read_exactly
-from .shapes import COLLECTIONS, Shape
+from .contents import SIMPLE, Path, attributes_of, extras_of, leaves_of, text_of_path
+from .shapes import COLLECTIONS, Shape, Struct
 
-WARNINGS_MAX = 20
-INCOMPARABLE = " can't be compared"
-# With all digits alike, a search for a fixed text finds the few values that need a closer look.
-_DIGITS_ALIKE = bytes.maketrans(b"123456789", b"000000000")
-_LONG_NUMBER = re.compile(rb"(?<![\w.\"-])(?=-?[\d.]{16})-?\d+(?:\.\d+)?(?:[eE][-+]?\d{1,3})?")
-_NANOSECONDS = re.compile(rb":\d\d\.(\d{6})0*[1-9]")
+_ABSENT = object()
+_SEQUENCES = (list, tuple, deque)
 
 
-class Changes:
-    """Logs each warning of one codec once."""
+class _Change(NamedTuple):
+    path: Path
+    value: Any
+    read: Any
+    is_private: bool = False
 
-    def __init__(self, name: str, shape: Shape):
-        self._name = name
-        self._has_fractions = not shape.scalars.isdisjoint((float, Decimal, Any))
-        self._rounds_integers = int in shape.rounding_scalars
-        self._has_times = not shape.scalars.isdisjoint((datetime, time))
-        self.has_inexact_types = self._has_fractions or self._has_times
-        self._warnings: set[str] = set()
 
-    def warn(self, text: str) -> None:
-        if text not in self._warnings and len(self._warnings) < WARNINGS_MAX:
-            self._warnings.add(text)
-            log.warning("%s%s", self._name, text)
+def check_unchanged(name: str, value: Any, read: Any, read_again: Callable[[], Any]) -> None:
+    """Raises TypeError if a part comes back with another class, and else ValueError."""
+    changes = list(_changes(value, read, (), set()))
+    if any(change.is_private for change in changes):  # Each instance has its own lock or clock.
+        generated = {change.path for change in _changes(read, read_again(), (), set()) if change.is_private}
+        changes = [change for change in changes if change.path not in generated]
+    if changes:
+        raise _error_of(name, changes[0])
 
-    def check_written(self, value: Any, read: Any) -> None:
+
+def check_leaves(name: str, value: Any, write: Callable[[Any], object] = id) -> None:
+    """Names the part that JSON can't hold, or for which `write` raises TypeError."""
+    for path, leaf in leaves_of(value):
+        place = text_of_path(name, path)
+        if isinstance(leaf, float) and not math.isfinite(leaf):
+            raise ValueError(f"{place} is NaN or infinite, which JSON can't hold; use None or a text") from None
+        if any("\ud800" <= one <= "\udfff" for text in (leaf, *path) if isinstance(text, str) for one in text):
+            raise ValueError(f"{place} is not valid Unicode; encode such a text, for example in Base64") from None
         try:
-            if value == read:
-                return
-        except Exception:
-            log.debug("%s%s as a whole", self._name, INCOMPARABLE)
-        for text in sorted(differences_of(value, read) - {INCOMPARABLE}):
-            self.warn(text)
-
-    def check_read(self, data: bytes, value: Any) -> None:
-        has_long_number = self._has_fractions and b"0" * 16 in data.translate(_DIGITS_ALIKE, b".")
-        if has_long_number and _has_rounded_number(data, value):
-            self._has_fractions = False
-            self.warn(": a number was rounded to fit a float; declare its field as Decimal or int")
-        if self._rounds_integers and may_have_large_float(data) and _has_rounded_integer(data, value):
-            self._rounds_integers = False
-            self.warn(": an int was rounded; write it without a fraction or an exponent")
-        if self._has_times and b":00.0000000" in data.translate(_DIGITS_ALIKE) and _has_cut_time(data, value):
-            self._has_times = False
-            self.warn(": a time has lost its nanoseconds; declare its field as str, or write microseconds")
+            write(leaf)
+        except TypeError as error:
+            raise TypeError(f"{place}: {error}") from None
 
 
-def differences_of(value: Any, read: Any) -> set[str]:
-    """They include INCOMPARABLE if the application's `==` raises, as that of an array does."""
-    found: set[str] = set()
+def compares_all_fields(shape: Shape) -> bool:
+    """True if `==` notices each change, because no class of the type decides what it compares."""
+    for kind in (one.kind for one in shape.reach if isinstance(one, Struct)):
+        if dataclasses.is_dataclass(kind) and not all(field.compare for field in dataclasses.fields(kind)):
+            return False
+        code = getattr(kind.__eq__, "__code__", None)
+        if code and code.co_filename != "<string>" and not kind.__eq__.__module__.startswith("pydantic."):
+            return False
+    return True
+
+
+def is_equal(value: Any, read: Any) -> bool | None:
+    """None if the class has no `==`, or one that raises, as that of an array does."""
+    kind: Any = type(value)
     try:
-        found.update(_differences(value, read, ""))
-    except Exception:
-        found.add(INCOMPARABLE)
-    return found
-
-
-def _is_equal(value: Any, read: Any) -> bool | None:
-    """Gives None if `==` raises. A cycle still raises, because its walk would not end."""
-    try:
-        return bool(value == read)
-    except RecursionError:
-        raise
+        return None if kind.__eq__ is object.__eq__ and value is not read else bool(value == read)
     except Exception:
         return None
 
 
-def _differences(value: Any, read: Any, path: str) -> Iterator[str]:
-    is_equal = _is_equal(value, read)
-    if is_equal or (isinstance(value, datetime) and isinstance(read, datetime) and str(value) == str(read)):
+def _changes(value: Any, read: Any, path: Path, seen: set[tuple[int, int]]) -> Iterator[_Change]:
+    if type(value) in SIMPLE and type(read) in SIMPLE and value == read:
         return
+    if (pair := (id(value), id(read))) in seen:  # Fields that JSON leaves out can form a cycle.
+        return
+    if (parts := _parts(value, read)) is None:
+        is_same_text = isinstance(value, (datetime, Decimal, float)) and str(value) == str(read)
+        verdict = is_equal(value, read)
+        if not (verdict or (type(value) is type(read) and (is_same_text or verdict is None))):
+            yield _Change(path, value, read)
+        return
+    seen.add(pair)
+    own, others = parts
+    for key in own | others:
+        yield from _changes(own.get(key, _ABSENT), others.get(key, _ABSENT), (*path, key), seen)
+    for key, item in (getattr(value, "__pydantic_private__", None) or {}).items():
+        if any(_changes(item, getattr(read, key, _ABSENT), (), seen)):
+            yield _Change((*path, key), item, None, is_private=True)
+    seen.remove(pair)
+
+
+def _parts(value: Any, read: Any) -> tuple[dict[Any, Any], dict[Any, Any]] | None:
+    """None if the two have no parts, or parts of different kinds."""
+    if isinstance(value, Mapping) and isinstance(read, Mapping):
+        return dict(value), dict(read)
+    if isinstance(value, _SEQUENCES) and isinstance(read, _SEQUENCES):
+        return dict(enumerate(value)), dict(enumerate(read))
+    if isinstance(value, COLLECTIONS) and isinstance(read, (set, frozenset)):
+        return ({}, {}) if len(value) == len(read) and all(item in value for item in read) else None
+    if _class_of(value) is not _class_of(read):
+        return None
+    if (fields := attributes_of(value)) is not None:
+        return fields | extras_of(value), {name: getattr(read, name, None) for name in fields} | extras_of(read)
+    if hasattr(value, "__dict__") and is_equal(value, read) is None:
+        return vars(value), vars(read)
+    return None
+
+
+def _class_of(value: Any) -> object:
+    """Pydantic makes a subclass for the arguments of a generic model."""
+    return getattr(type(value), "__pydantic_generic_metadata__", {}).get("origin") or type(value)
+
+
+def _error_of(name: str, change: _Change) -> Exception:
+    place, value, read = text_of_path(name, change.path), change.value, change.read
+    check_leaves(place, value)
+    if change.is_private:
+        return ValueError(f"{place} is private, so it would be lost; make it a field, or a cached_property")
     if hasattr(value, "get_secret_value"):
-        yield f"{path} is a secret, so it is stored as asterisks; to store it, declare it as str"
-    elif (fields := attributes_of(value)) is not None and isinstance(read, type(value)):
-        for name, item in fields.items():
-            yield from _differences(item, getattr(read, name, None), f"{path}.{name}")
-        yield from _differences(extras_of(value), extras_of(read), path)
-    elif isinstance(value, Mapping) and isinstance(read, Mapping) and value.keys() == read.keys():
-        for key, item in value.items():
-            yield from _differences(item, read[key], f"{path}.*")
-    elif isinstance(value, (list, tuple)) and isinstance(read, COLLECTIONS) and len(value) == len(read):
-        for pair in zip(value, read, strict=True):
-            yield from _differences(*pair, f"{path}[]")
-    elif is_equal is None:
-        yield INCOMPARABLE
-    elif type(value) is type(read):
-        yield f"{path} will be read as another value; check its type, validators and serializers"
-    else:
-        yield f"{path} has the type {type(value).__name__}, but will be read as {type(read).__name__}"
-
-
-def _has_rounded_number(data: bytes, value: Any) -> bool:
-    rounded: set[object] = set()
-    for text in map(bytes.decode, _LONG_NUMBER.findall(data)):
-        nearest = float(text)
-        # Some languages write each float with 17 digits.
-        if repr(nearest) != text and Decimal(text) not in (Decimal(repr(nearest)), Decimal(f"{nearest:.17g}")):
-            rounded |= {nearest, Decimal(repr(nearest))} - {Decimal(text)}
-    numbers = (one for one in leaves_of(value) if isinstance(one, float) or (type(one) is Decimal and one.is_finite()))
-    return bool(rounded) and not rounded.isdisjoint(numbers)
-
-
-def _has_rounded_integer(data: bytes, value: Any) -> bool:
-    integers: set[object] = {one for one in leaves_of(value) if type(one) is int and abs(one) > EXACT_INTEGER_MAX}
-    numbers = (one for one in leaves_of(read_exactly(data)) if isinstance(one, Number) and one in integers)
-    return any(Decimal(one.text) not in integers for one in numbers)
-
-
-def _has_cut_time(data: bytes, value: Any) -> bool:
-    microseconds = set(map(int, _NANOSECONDS.findall(data)))
-    return any(isinstance(leaf, (datetime, time)) and leaf.microsecond in microseconds for leaf in leaves_of(value))
+        return ValueError(f"{place} is a secret, so it would be lost; give it a serializer, or declare it as str")
+    if read is _ABSENT:
+        return TypeError(f"{place} would be lost; declare it, and use keys that are texts or of the declared type")
+    if value is _ABSENT or type(value) is type(read) or read is None:
+        return ValueError(f"{place} would be read as another value; check its validators, serializers and `exclude`")
+    remedy = "declare its type, and give each class of a union a field with its own Literal"
+    return TypeError(f"{place}: a {type(value).__name__} would be read as {type(read).__name__}; {remedy}")

@@ -1,13 +1,15 @@
 """Looks inside the application's values."""
 
 import dataclasses
-from collections.abc import Iterator, Mapping
+from collections import deque
+from collections.abc import Iterable, Iterator, Mapping
 from typing import Any
 
 from .models import is_pydantic_model
 from .shapes import COLLECTIONS
 
 SIMPLE = frozenset((str, int, float, bool, type(None)))
+Path = tuple[Any, ...]
 
 
 def attributes_of(value: Any) -> dict[str, Any] | None:
@@ -24,19 +26,28 @@ def extras_of(value: Any) -> dict[str, Any]:
     return getattr(value, "__pydantic_extra__", None) or {}
 
 
-def leaves_of(value: Any) -> Iterator[Any]:
+def leaves_of(value: Any) -> Iterator[tuple[Path, Any]]:
     """Gives the parts that have no parts. Fields that JSON leaves out can form a cycle."""
-    pending, seen = [value], set[int]()
+    pending: deque[tuple[Path, Any]] = deque([((), value)])
+    seen = set[int]()
     while pending:
-        if type(part := pending.pop()) in SIMPLE:
-            yield part
+        path, part = pending.popleft()
+        if type(part) in SIMPLE or (inner := _parts_of(part)) is None:
+            yield path, part
         elif id(part) not in seen:
             seen.add(id(part))
-            if isinstance(part, COLLECTIONS):
-                pending += part
-            elif isinstance(part, Mapping):
-                pending += part.values()
-            elif (attributes := attributes_of(part)) is not None:
-                pending += (attributes | extras_of(part)).values()
-            else:
-                yield part
+            pending += [((*path, key), item) for key, item in inner]
+
+
+def text_of_path(name: str, path: Path) -> str:
+    text = name + "".join(f"[{key}]" if type(key) is int else f".{key}" for key in path)
+    return text.encode(errors="backslashreplace").decode()
+
+
+def _parts_of(value: Any) -> Iterable[tuple[Any, Any]] | None:
+    if isinstance(value, COLLECTIONS):
+        return enumerate(value)
+    if isinstance(value, Mapping):
+        return value.items()
+    attributes = attributes_of(value)
+    return None if attributes is None else (attributes | extras_of(value)).items()

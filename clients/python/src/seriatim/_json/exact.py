@@ -7,7 +7,7 @@ from typing import Any
 compact = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":")).encode
 EXACT_INTEGER_MAX = 2**53 - 1  # In a float.
 _NUMBERS_ALIKE = bytes.maketrans(b"123456789E", b"000000000e")
-_EXPONENT = re.compile(rb"e(?:\+?|(?<=0{16}e)-)0+\s*(?:[,\]}]|\Z)")
+_EXPONENT = re.compile(rb"e(?:\+?|(?<=0{16}e)-|-(?=000))0+\s*(?:[,\]}]|\Z)")
 
 
 class Number(float):
@@ -23,7 +23,7 @@ _decode = json.JSONDecoder(parse_float=Number, parse_constant=Number).raw_decode
 
 
 def may_have_large_float(data: bytes) -> bool:
-    """A quick check for a number beyond EXACT_INTEGER_MAX that has a fraction or an exponent."""
+    """A quick check for a fraction or an exponent in a number that is very large or very small."""
     alike = data.translate(_NUMBERS_ALIKE)
     return alike.find(b"0" * 16 + b".") >= 0 or (alike.find(b"0e") >= 0 and _EXPONENT.search(alike) is not None)
 

@@ -2,7 +2,6 @@
 
 import dataclasses
 import json
-import re
 from collections.abc import Callable, Sequence
 from datetime import date, datetime, time
 from decimal import Decimal
@@ -13,6 +12,7 @@ from uuid import UUID
 from .models import validated
 from .plain import plain_of
 from .shapes import Choice, Entries, Items, Link, Scalar, Shape, Struct
+from .spellings import INTEGER
 
 Parser = Callable[[Any], Any]
 _FROM_TEXT: dict[object, Parser] = {
@@ -22,7 +22,6 @@ _FROM_TEXT: dict[object, Parser] = {
     UUID: UUID,
     Decimal: Decimal,
 }
-_INTEGER = re.compile("0|-?[1-9][0-9]*")
 
 
 def parser_of(shape: Shape) -> Parser:
@@ -108,7 +107,7 @@ def _key(parse_key: Parser) -> Parser:
         try:
             return parse_key(name)
         except ValueError:
-            if not _INTEGER.fullmatch(name):
+            if not INTEGER.fullmatch(name):
                 raise
         return parse_key(int(name))
 

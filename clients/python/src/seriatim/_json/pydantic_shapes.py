@@ -2,7 +2,7 @@
 
 import functools
 from collections.abc import Mapping
-from datetime import datetime, time
+from datetime import datetime, time, timedelta
 from decimal import Decimal
 from types import NoneType
 from typing import Any, Literal
@@ -10,7 +10,7 @@ from typing import Any, Literal
 from .shapes import ANY, Choice, Entries, Field, Items, Link, Scalar, Shape, Struct
 
 Schema = Mapping[str, Any]
-_SCALARS = {"any": Any, "none": NoneType, "float": float, "datetime": datetime, "time": time}
+_SCALARS = {"any": Any, "none": NoneType, "float": float, "datetime": datetime, "time": time, "timedelta": timedelta}
 _ARRAYS: dict[str, type] = {"list": list, "deque": list, "generator": list, "set": set, "frozenset": frozenset}
 
 
@@ -99,7 +99,16 @@ class _Shapes:
         has_default, is_listed = schema["type"] == "default", field.get("required", True)
         may_be_unset = schema.get("default", ...) is None if has_default else not is_listed
         name = field.get("serialization_alias") or attribute
-        return Field(attribute, name, paths, self.of(schema, owner), is_listed and not has_default, may_be_unset)
+        is_required, is_default = is_listed and not has_default, functools.partial(_is_default, schema)
+        return Field(attribute, name, paths, self.of(schema, owner), is_required, may_be_unset, is_default)
+
+
+def _is_default(schema: Schema, plain: Any) -> bool:
+    from pydantic_core import to_jsonable_python
+
+    if "default" in schema:
+        return bool(plain == to_jsonable_python(schema["default"], serialize_unknown=True))
+    return plain in ([], {}) and schema.get("default_factory") in (list, set, dict)
 
 
 def _is_custom(function: Any) -> bool:

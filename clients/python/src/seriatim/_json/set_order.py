@@ -28,7 +28,7 @@ def sort_sets(shape: Shape, value: Any, plain: Any) -> bool:
     changes = [sort_sets(*part) for part in _parts(form, value, plain)]
     value = without_root(value)
     is_set = isinstance(value, (set, frozenset)) and isinstance(plain, list)
-    if is_set and not all(map(_has_stable_hash, leaves_of(value))):
+    if is_set and not all(_has_stable_hash(leaf) for _, leaf in leaves_of(value)):
         before = list(plain)
         plain.sort(key=json.dumps)  # type: ignore[union-attr]
         changes.append(plain != before)

@@ -44,10 +44,6 @@ class Shape:
         return {one.kind for one in self.reach if isinstance(one, Scalar) and one.rounds}
 
     @cached_property
-    def has_structs(self) -> bool:
-        return any(isinstance(one, Struct) for one in self.reach)
-
-    @cached_property
     def may_have_sets(self) -> bool:
         sets = (one for one in self.reach if isinstance(one, Items) and one.make in (set, frozenset))
         return Any in self.scalars or any(sets)
@@ -97,6 +93,7 @@ class Field:
     shape: Shape
     is_required: bool
     may_be_unset: bool  # Without the member, the field is None or absent.
+    is_default: Callable[[Any], bool] = lambda plain: False
 
     @cached_property
     def names(self) -> list[Any]:
@@ -131,10 +128,6 @@ class Struct(Shape):
         """The fields that the type writes under a name that it does not read."""
         read = {path[0] for field in self.fields for path in field.paths}
         return [field for field in self.fields if field.name not in read]
-
-    @cached_property
-    def nested(self) -> list[Field]:
-        return [field for field in self.fields if field.shape.has_structs]
 
     def has_tags_of(self, plain: Mapping[str, Any]) -> bool:
         for field in self.fields:

@@ -11,24 +11,26 @@ from .exact import EXACT_INTEGER_MAX, Number, may_have_large_float, read_exactly
 from .shapes import Entries, Field, Items, Path, Scalar, Shape, Struct, links_to
 
 _FRACTION = re.compile(rb"[.eE][-+]?\d+\s*(?:[,\]}]|\Z)")
+INTEGER = re.compile("0|-?[1-9][0-9]*")
 
 
 class Spellings:
     """It always fixes what Pydantic would misread: renamed fields, and numbers that it rounds.
 
     With `is_lenient`, it also fixes what other languages write and the type refuses: null or
-    nothing for an empty collection or an optional field, and numbers of another kind.
+    nothing for an empty collection or an optional field, numbers of another kind, and
+    integers in texts.
     """
 
     def __init__(self, shape: Shape):
         self._shape = shape
-        self.has_renamed = any(isinstance(one, Struct) and one.renamed for one in shape.reach)
+        self.renamed = sorted(field.name for one in shape.reach if isinstance(one, Struct) for field in one.renamed)
         self._rounds_decimals = Decimal in shape.rounding_scalars
         self._rounds_integers = int in shape.rounding_scalars
 
     def may_be_misread(self, data: bytes) -> bool:
         return (
-            self.has_renamed
+            bool(self.renamed)
             or (self._rounds_decimals and _FRACTION.search(data) is not None)
             or (self._rounds_integers and may_have_large_float(data))
         )
@@ -42,6 +44,8 @@ class Spellings:
 
 def _rewritten(shape: Shape, plain: Any, is_lenient: bool, has_reader: bool) -> Any:
     """A validator that gets the plain value relies on its spelling, so it only gets additions."""
+    if isinstance(plain, str) and is_lenient and not has_reader and INTEGER.fullmatch(plain):
+        return _integer_or_text(shape, plain)
     if isinstance(plain, (str, bool)) or (form := _form_for(shape, plain, is_lenient)) is None:
         return plain
     if form is not shape:
@@ -60,6 +64,12 @@ def _rewritten(shape: Shape, plain: Any, is_lenient: bool, has_reader: bool) -> 
     if form.kind is Decimal:
         return text
     return int(Decimal(text)) if math.isfinite(plain) and Decimal(text) == int(Decimal(text)) else plain
+
+
+def _integer_or_text(shape: Shape, digits: str) -> int | str:
+    forms = [form for form in shape.forms if getattr(form, "kind", None) is not NoneType]
+    is_integer = len(forms) == 1 and getattr(forms[0], "kind", None) is int
+    return int(digits) if is_integer and not any(link.has_reader for link in links_to(shape, forms[0])) else digits
 
 
 def _form_for(shape: Shape, plain: Any, is_lenient: bool) -> Shape | None:
@@ -100,7 +110,11 @@ def _struct(form: Struct, plain: dict[str, Any], is_lenient: bool, has_reader: b
         else:
             plain[name] = _rewritten(field.shape, plain[name], is_lenient, has_reader)
     for field in form.renamed:
-        if field.name_in(plain) == field.name and (form.extra == "ignore" or is_lenient or not has_reader):
+        if field.name_in(plain) != field.name:
+            continue
+        if is_lenient and field.is_default(plain[field.name]):  # A default can break the constraints of its field.
+            del plain[field.name]
+        elif form.extra == "ignore" or is_lenient or not has_reader:
             _put(plain, field.paths[0], plain[field.name] if form.extra == "ignore" else plain.pop(field.name))
     return plain
 

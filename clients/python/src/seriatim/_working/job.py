@@ -14,12 +14,14 @@ from typing import Any, Protocol
 
 from .._errors import SeriatimError
 from .._log import log
+from .._stored_state import Merge
 from .._task import Message, Task
 from .._wire import headers_of
 from ..v1 import work_pb2 as api
 from ..v1.message_pb2 import Effects
 from .outcomes import describe_failure, is_logged, result_with
 from .step_chain import StepChain
+from .step_merge import StepMerges
 
 # A task with messages ahead starts no further call after this time.
 AHEAD_SECONDS_MAX = 0.1
@@ -56,6 +58,7 @@ class Setup:
     context: contextvars.Context  # Each call gets a copy.
     start_span: Callable[[Task], Callable[[BaseException | None], None]] | None
     runs_on_loop: bool
+    merges: StepMerges
     is_stopping: bool = False
 
 
@@ -71,6 +74,7 @@ class Job:
     _task: Task | None = None
     _future: asyncio.Future[None] | None = None
     _end_span: Callable[[BaseException | None], None] | None = None
+    _merge_cancelled: Future[None] | None = None
     _is_ahead = False  # The task has more messages than one call gets.
     _chain: StepChain | None = None  # Those calls are steps.
     # The first call sets these.
@@ -116,6 +120,8 @@ class Job:
                 value = context.run(self._call)
                 if value is not None and self._hands_over(value, context):
                     return
+                if (task := self._task) and task._stored and (merge := context.run(self._merge_of, task)):
+                    task.effects.state = context.run(self._setup.merges.run, merge, *self._merge_limits())
             except BaseException as error:
                 failure = error
             if not self._end_call(failure):
@@ -127,6 +133,8 @@ class Job:
         self.is_cancelled = True
         if task := self._task:  # Another thread can clear the field.
             task.cancelled.set()
+        if self._merge_cancelled:
+            self._merge_cancelled.cancel()
         if self._setup.loop:
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 self._setup.loop.call_soon_threadsafe(lambda: self._future and self._future.cancel(why))
@@ -197,10 +205,24 @@ class Job:
         while isinstance(value, Future) or inspect.isawaitable(value):
             value = await (asyncio.wrap_future(value) if isinstance(value, Future) else value)
         _raise_if_error(value)
+        if (task := self._task) and task._stored and (merge := self._merge_of(task)):
+            task.effects.state = await self._setup.merges.run_async(merge, *self._merge_limits())
+
+    @staticmethod
+    def _merge_of(task: Task) -> Merge | None:
+        return task._stored.merge_with(task.effects.state) if task._stored and not task._state_fault else None
+
+    def _merge_limits(self) -> tuple[float | None, Future[None]]:
+        """The end of the task's time, and a future that ends when the job is cancelled."""
+        cancelled = self._merge_cancelled = Future[None]()
+        if self.is_cancelled:
+            cancelled.cancel()
+        timeout = self._setup.task_timeout
+        return (self.received_at + timeout if timeout else None), cancelled
 
     async def _call_on_loop(self) -> None:
         value = await self._call()  # type: ignore[misc]
-        if value is not None:
+        if value is not None or (self._task and self._task._stored):
             await self._settled(value)
         # Ending here saves a turn of the loop. The callback remains for all other ends.
         if self._future:  # An eager task can come here before `_spawn` knows it.

@@ -1,13 +1,14 @@
 """Carries the state from step to step, in a task with steps ahead."""
 
+from .._stored_state import STATE_BYTES_MAX
 from .._trace_headers import TIMER_BYTES_MAX
 from ..v1 import work_pb2 as api
 from ..v1.message_pb2 import Effects, TimerChange
 
 # A task starts no further step after effects of this size.
 CHAIN_BYTES_MAX = 1 << 20
-# No node takes a larger state or reply.
-STATE_BYTES_MAX = REPLY_BYTES_MAX = 64 << 10
+# No node takes a larger reply.
+REPLY_BYTES_MAX = 64 << 10
 
 
 class StepChain:
