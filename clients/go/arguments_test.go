@@ -50,7 +50,7 @@ func TestEachCallRefusesAnEmptyNameAndAnUnreadableValue(t *testing.T) {
 	inStep := func(act func(*anyStep)) error {
 		step := &anyStep{steps: steps}
 		act(step)
-		return step.end(&invocation{}, nil)
+		return step.end(ctx, &invocation{}, nil)
 	}
 	open := func(options ...ClientOption) error {
 		return errorOfCall(Open(Config{Endpoints: []string{n.address}}, options...))

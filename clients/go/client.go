@@ -21,8 +21,8 @@ type Client struct {
 	admin  *seriatimadmin.Client
 	tracer Tracer // Nil: none.
 
-	losses   *unseenLosses
-	findings loggedFindings
+	losses *unseenLosses
+	merges *mergeCalls
 
 	working context.Context // Ends when Close begins.
 	endWork context.CancelFunc
@@ -70,6 +70,7 @@ func Open(config Config, options ...ClientOption) (*Client, error) {
 		admin:     seriatimadmin.New(adminCaller{t}),
 		tracer:    chosen.tracer,
 		losses:    newUnseenLosses(),
+		merges:    &mergeCalls{transport: t},
 		working:   working,
 		endWork:   endWork,
 		sharedMu:  newContextLock(),

@@ -30,8 +30,8 @@ var ErrCodecUnavailable = errors.New("the codec is unavailable")
 // [ErrInvalidMessage] or [ErrDecode], which wraps the method's error.
 //
 // It also reads what other languages write for the same value, such as 3.0 or "3" for an integer.
-// If T changes a value, for example by rounding, the client logs one warning. For states, see
-// [Steps.KeepUnknownFields].
+// A value stays exactly as it is, or the codec fails with the field's path. So it refuses to read a
+// number that a float would round, and to write an unexported field that is not zero.
 func JSON[T any]() Codec[T] { return jsonCodec[T]{jsonType: jsonTypeOf(reflect.TypeFor[T]())} }
 
 // Text gives the codec that stores a string as it is.

@@ -1,24 +1,13 @@
 package seriatim
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"reflect"
 )
 
-type jsonCodec[T any] struct {
-	*jsonType
-	log valueLog
-}
-
-// withLog gives the codec that a handle uses. Only the JSON codec has warnings.
-func withLog[T any](codec Codec[T], log valueLog) Codec[T] {
-	if c, isJSON := codec.(jsonCodec[T]); isJSON {
-		c.log = log
-		return c
-	}
-	return codec
-}
+type jsonCodec[T any] struct{ *jsonType }
 
 // Encode gives exactly the bytes of encoding/json. The repeat of a send with an id needs the same
 // bytes, also after an upgrade.
@@ -27,43 +16,36 @@ func (c jsonCodec[T]) Encode(value T) ([]byte, error) {
 		return nil, err
 	}
 	data, err := json.Marshal(&value)
+	if err != nil || c.mayOmit || hasReplacedText(data) {
+		err = cmp.Or(checkWritten(reflect.ValueOf(&value), c.shape, make(valuePath, 0, 8), 0), err)
+	}
 	if err != nil {
 		return nil, err
-	}
-	c.log.warnOnce(c.unstored...)
-	if hasReplacedText(data) {
-		c.log.warnOnce(finding{warning: warnUnicode})
 	}
 	return data, nil
 }
 
 func (c jsonCodec[T]) Decode(data []byte) (T, error) {
-	value, _, err := c.read(data, false)
+	value, err := c.parse(data)
+	if err == nil {
+		err = c.checkRead(data)
+	}
 	return value, err
 }
 
-// read gives a remainder only for the state of a step.
-func (c jsonCodec[T]) read(data []byte, isState bool) (value T, rest *remainder, err error) {
+// parse also reads the forms of other languages. It does not check that the value is exact.
+func (c jsonCodec[T]) parse(data []byte) (value T, err error) {
 	err = json.Unmarshal(data, &value)
-	if err != nil && !json.Valid(data) {
-		return value, nil, err
-	}
-	checksText := hasInvalidUnicode(data)
-	if err != nil || isState || checksText || c.mayLose {
-		in := inspection{isState: isState, respells: err != nil, checksText: checksText}
-		in.data = data
-		rest = in.value(c.shape, false)
-		if in.edited != nil {
-			value = *new(T)
-			err = json.Unmarshal(in.result(), &value)
+	if err != nil && json.Valid(data) {
+		value, data = *new(T), c.respelled(data)
+		if err = json.Unmarshal(data, &value); err != nil {
+			err = cmp.Or(c.findMisfit(data), err)
 		}
-		if err != nil {
-			return value, nil, err
-		}
-		c.log.warnOnce(in.findings...)
 	}
-	err = validate(&value)
-	return value, rest, err
+	if err == nil {
+		err = validate(&value)
+	}
+	return value, err
 }
 
 func validate[T any](value *T) error {

@@ -3,7 +3,7 @@ package seriatim
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
+	"math"
 	"math/big"
 	"math/rand"
 	"reflect"
@@ -14,43 +14,50 @@ import (
 	"time"
 )
 
-// offlineClient gives a client that can only log.
-func offlineClient() (*Client, logLines) {
-	log := make(logLines, 2*valueWarningsMax)
-	return &Client{transport: &transport{log: slog.New(slog.NewJSONHandler(log, nil))}}, log
-}
-
-func (l logLines) findings(t *testing.T) (found []finding) {
-	for len(l) > 0 {
-		var line struct{ Msg, Path string }
-		must(t, json.Unmarshal([]byte(<-l), &line))
-		found = append(found, finding{valueWarning(strings.TrimPrefix(line.Msg, "seriatim: ")), line.Path})
-	}
-	return found
-}
-
 // reads checks what a T writes after it has read a message. An empty text stands for a refusal.
-func reads[T any](t *testing.T, data, want string, warnings ...finding) {
+func reads[T any](t *testing.T, data, want string) {
 	t.Helper()
-	client, log := offlineClient()
-	for range 2 {
-		var written []byte
-		if value, err := NewTopic(client, "t", JSON[T]()).codec.Decode([]byte(data)); err == nil {
-			written, err = json.Marshal(&value)
-			must(t, err)
-		}
-		equal(t, string(written), want)
+	var written []byte
+	if value, err := JSON[T]().Decode([]byte(data)); err == nil {
+		written, err = json.Marshal(&value)
+		must(t, err)
 	}
-	equal(t, log.findings(t), warnings)
+	equal(t, string(written), want)
 }
 
-func writes[T any](t *testing.T, value T, want string, warnings ...finding) {
+func beginsWith(t *testing.T, err error, text string) {
 	t.Helper()
-	client, log := offlineClient()
-	data, err := NewTopic(client, "t", JSON[T]()).codec.Encode(value)
+	if err == nil || !strings.HasPrefix(err.Error(), text) {
+		t.Fatalf("got %v, want an error that begins with %q", err, text)
+	}
+}
+
+func refusesToRead[T any](t *testing.T, data, problem string) {
+	t.Helper()
+	_, err := JSON[T]().Decode([]byte(data))
+	beginsWith(t, err, problem)
+	equal(t, blamesBytes(err), true)
+}
+
+func writes[T any](t *testing.T, value T, want string) {
+	t.Helper()
+	data, err := JSON[T]().Encode(value)
 	must(t, err)
 	equal(t, string(data), want)
-	equal(t, log.findings(t), warnings)
+}
+
+func refusesToWrite[T any](t *testing.T, value T, problem string) {
+	t.Helper()
+	_, err := JSON[T]().Encode(value)
+	beginsWith(t, err, problem)
+}
+
+type box[T any] struct {
+	V T `json:"v"`
+}
+
+type card struct {
+	Limit int `json:"limit,omitempty"`
 }
 
 type quotedID struct {
@@ -80,41 +87,100 @@ func TestJSONRefusesWhatItWouldHaveToGuess(t *testing.T) {
 	reads[positive](t, `{"N":"-1"}`, "")
 }
 
-func TestJSONWarnsOnceIfReadingChangesAValue(t *testing.T) {
-	reads[any](t, `{"key":[9007199254740993]}`, `{"key":[9007199254740992]}`, finding{warnRounded, "*[]"})
-	reads[struct{ V float32 }](t, `{"V":16777217}`, `{"V":16777216}`, finding{warnRounded, "V"})
-	reads[float64](t, `"0.1234567890123456789"`, `0.12345678901234568`, finding{warnRounded, ""})
-	reads[float64](t, `1e-400`, `0`, finding{warnRounded, ""})
+func TestJSONNamesTheFieldThatDoesNotFit(t *testing.T) {
+	refusesToRead[box[[]int8]](t, `{"v":["1",1.5]}`, "the field v[] does not fit the type int8")
+	refusesToRead[box[time.Time]](t, `{"v":"2026-03-01"}`, "the field v does not fit the type time.Time")
+	refusesToRead[box[json.Number]](t, `{"v":"x"}`, "the field v does not fit the type json.Number")
+	refusesToRead[[]quotedID](t, `[{"id":"1"},{"id":"x"}]`, "the field [].id does not fit the type int64")
+}
+
+func TestJSONRefusesToReadAValueThatWouldChange(t *testing.T) {
+	refusesToRead[box[any]](t, `{"v":{"key":[9007199254740993]}}`, "the field v.*[] has a number")
+	refusesToRead[box[float32]](t, `{"v":16777217}`, "the field v has a number")
+	refusesToRead[float64](t, `"0.1234567890123456789"`, "the value has a number")
+	refusesToRead[float64](t, `1e-400`, "the value has a number")
+	refusesToRead[box[[1]int]](t, `{"v":[1,2]}`, "the field v has more elements")
+	refusesToRead[box[string]](t, `{"v":"\ud83d"}`, "the field v has invalid Unicode")
+	refusesToRead[box[map[string]int]](t, "{\"v\":{\"\xff\":1}}", "the field v.* has invalid Unicode")
+	refusesToRead[box[time.Time]](t, `{"v":"2026-03-01T12:00:00.0000000001Z"}`, "the field v has a time")
+	refusesToRead[card](t, `{"limit":1,"LIMIT":2}`, "the field limit would read several members")
+
 	reads[[]float64](t, `[1.0E21,1e-07,0.30000000000000004]`, `[1e+21,1e-7,0.30000000000000004]`)
-	reads[[1]int](t, `[1,2]`, `[1]`, finding{warnCut, ""})
-	reads[string](t, `"\ud83d"`, "\"\ufffd\"", finding{warnUnicode, ""})
 	reads[string](t, `"\ud83d\ude00\\ud83d"`, `"😀\\ud83d"`)
+	reads[card](t, `{"id":9007199254740993,"text":"\ud83d"}`, `{}`)
+	reads[[]card](t, `[{"LIMIT":1},{"limit":2}]`, `[{"limit":1},{"limit":2}]`)
+	reads[struct{ Ab, AB int }](t, `{"AB":2,"Ab":1}`, `{"Ab":1,"AB":2}`)
+	reads[json.RawMessage](t, `[9007199254740993,"\ud83d"]`, `[9007199254740993,"\ud83d"]`)
 }
 
-func TestJSONWarnsIfWritingLosesAPart(t *testing.T) {
-	type guarded struct {
-		sync.Mutex
-		Cents  int
-		frozen bool
+// payout reads itself, and ignores the member Legacy.
+type payout struct {
+	Account float64
+	Note    string
+	Legacy  float64
+}
+
+func (p *payout) UnmarshalJSON(data []byte) error {
+	type plain payout
+	defer func() { p.Legacy = 0 }()
+	return json.Unmarshal(data, (*plain)(p))
+}
+
+func TestJSONChecksTheFieldsOfAStructThatReadsItself(t *testing.T) {
+	refusesToRead[box[payout]](t, `{"v":{"Account":1234567890123456789}}`, "the field v.Account has a number")
+	refusesToRead[payout](t, `{"Note":"\ud83d"}`, "the field Note has invalid Unicode")
+	reads[payout](t, `{"Legacy":1234567890123456789}`, `{"Account":0,"Note":"","Legacy":0}`)
+}
+
+type secret string
+
+func (secret) MarshalText() ([]byte, error) { return []byte("***"), nil }
+
+type guarded struct {
+	sync.Mutex
+	Cents  int
+	frozen bool
+	cache  int `json:"-"`
+}
+
+type event struct {
+	time.Time
+	Name string
+}
+
+func TestJSONRefusesToWriteAValueThatWouldChange(t *testing.T) {
+	type left struct{ N int }
+	type right struct{ N int }
+	type both struct {
+		left
+		right
 	}
-	type event struct {
-		time.Time
-		Name string
-	}
-	writes(t, &guarded{frozen: true}, `{"Cents":0}`, finding{warnSkippedField, "frozen"})
-	writes(t, event{Name: "a"}, `"0001-01-01T00:00:00Z"`, finding{warnEmbeddedTime, ""})
-	writes(t, map[int]big.Int{1: {}}, `{"1":{}}`, finding{warnPointerMethod, ""})
+	loop := &box[any]{}
+	loop.V = loop
+	refusesToWrite(t, []*guarded{nil, {frozen: true}}, "the field [].frozen is unexported")
+	refusesToWrite(t, map[string]any{"a": &guarded{frozen: true}}, "the field *.frozen is unexported")
+	refusesToWrite(t, both{right: right{1}}, "the field N is ambiguous")
+	refusesToWrite(t, event{Name: "a"}, "the field Name is lost")
+	refusesToWrite(t, map[int]big.Int{1: {}}, "the field * needs a method of its pointer")
+	refusesToWrite(t, box[secret]{"pin"}, "the field v is written as another text")
+	refusesToWrite(t, box[string]{"\xff"}, "the field v has invalid Unicode")
+	refusesToWrite(t, box[map[string]int]{map[string]int{"\xff": 1}}, "the field v.* has invalid Unicode")
+	refusesToWrite(t, box[float64]{math.NaN()}, "the field v is not a finite number")
+	refusesToWrite(t, loop, "the field v is nested too deeply")
+}
+
+func TestJSONWritesTheBytesOfEarlierReleases(t *testing.T) {
+	writes(t, &guarded{cache: 1}, `{"Cents":0}`)
+	writes(t, event{}, `"0001-01-01T00:00:00Z"`)
 	writes(t, map[int]*big.Int{1: {}}, `{"1":0}`)
-	writes(t, "\xff", `"\ufffd"`, finding{warnUnicode, ""})
-	writes(t, "\ufffd", "\"\ufffd\"")
-}
-
-func TestAClientLimitsItsWarningsAboutValues(t *testing.T) {
-	client, log := offlineClient()
-	for i := range valueWarningsMax + 5 {
-		valueLog{client: client}.warnOnce(finding{warnUnknownField, fmt.Sprint(i)})
-	}
-	equal(t, len(log), valueWarningsMax+1)
+	writes(t, box[big.Int]{}, `{"v":0}`)
+	writes(t, "\ufffd<", "\"\ufffd\\u003c\"")
+	writes(t, json.RawMessage(`"\ufffd"`), `"\ufffd"`)
+	writes(t, map[string]any{
+		"id": int64(1234567890123456789), "at": time.UnixMilli(1500).UTC(), "for": time.Second,
+		"data": []byte{251}, "price": json.Number("1.50"), "large": 1e21, "none": []int(nil), "quoted": quotedID{7},
+	}, `{"at":"1970-01-01T00:00:01.5Z","data":"+w==","for":1000000000,"id":1234567890123456789,`+
+		`"large":1e+21,"none":null,"price":1.50,"quoted":{"id":"7"}}`)
 }
 
 func randomValue[T any](seed int64) T {
@@ -144,37 +210,27 @@ func TestRandomValuesComeBackEqualWithTheBytesOfTheStandardLibrary(t *testing.T)
 		Set      map[validText]struct{}
 		ByNumber map[int16]bool
 	}
-	client, log := offlineClient()
-	codec := NewTopic(client, "t", JSON[record]()).codec
 	for seed := range int64(100) {
 		value := randomValue[record](seed)
 		data, err := json.Marshal(value)
 		must(t, err)
 		writes(t, value, string(data))
-		read, err := codec.Decode(data)
+		read, err := JSON[record]().Decode(data)
 		must(t, err)
 		equal(t, read, value)
 	}
-	equal(t, log.findings(t), nil)
 }
 
-func TestARandomNumberWarnsExactlyIfItChanges(t *testing.T) {
+func TestARandomNumberIsRefusedExactlyIfItChanges(t *testing.T) {
 	random := rand.New(rand.NewSource(1))
 	for range 500 {
 		number := fmt.Sprintf("%d.%d%s", random.Int63()>>random.Intn(63), random.Intn(20),
 			[]string{"", "0", "e-9", "E+12"}[random.Intn(4)])
 		exact, _ := new(big.Rat).SetString(number)
 		written := string(rewritten(reflect.TypeFor[float64](), []byte(number)))
-		var warnings []finding
 		if read, _ := new(big.Rat).SetString(written); read.Cmp(exact) != 0 {
-			warnings = []finding{{warnRounded, ""}}
+			written = ""
 		}
-		reads[any](t, number, written, warnings...)
+		reads[any](t, number, written)
 	}
-}
-
-func TestJSONWarnsIfOneFieldReadsTwoMembers(t *testing.T) {
-	reads[[]card](t, `[{"LIMIT":1},{"limit":2}]`, `[{"limit":1},{"limit":2}]`)
-	reads[struct{ Ab, AB int }](t, `{"AB":2,"Ab":1}`, `{"Ab":1,"AB":2}`)
-	reads[card](t, `{"limit":1,"LIMIT":2}`, `{"limit":2}`, finding{warnSameField, "limit"})
 }

@@ -11,27 +11,29 @@ import (
 type structFields struct {
 	inOrder []*structField
 	byName  map[string]*structField
-	skipped []string // Unexported or ambiguous fields.
+	skipped []*structField // JSON leaves them out.
 }
 
 type structField struct {
-	name   string
-	goType reflect.Type
-	shape  *shape
-	rank   int // Among the fields with one name, only a single lowest rank counts.
-	index  int // In inOrder.
+	name     string
+	goType   reflect.Type
+	shape    *shape
+	index    []int // For reflect.
+	rank     int   // Among the fields with one name, only a single lowest rank counts.
+	position int   // In inOrder.
 
-	isQuoted, mayBeOmitted bool
+	isQuoted, isOmittedStruct bool
+	whySkipped                string
 }
 
-// namesKind goes by the usual names, since Go can't declare a union.
-func (f *structField) namesKind() bool {
-	return strings.EqualFold(f.name, "type") || strings.EqualFold(f.name, "kind")
+func (f structField) skippedAs(problem string) *structField {
+	f.whySkipped = problem
+	return &f
 }
 
 func fieldsOf(t reflect.Type) structFields {
 	var candidates structFields
-	candidates.collect(t, nil)
+	candidates.collect(t, nil, nil)
 	fields := structFields{byName: map[string]*structField{}, skipped: candidates.skipped}
 	for _, f := range candidates.inOrder {
 		hides := func(other *structField) bool { return other.name == f.name && other.rank < f.rank }
@@ -39,9 +41,9 @@ func fieldsOf(t reflect.Type) structFields {
 		switch {
 		case slices.ContainsFunc(candidates.inOrder, hides):
 		case slices.ContainsFunc(candidates.inOrder, ties):
-			fields.skipped = append(fields.skipped, f.name)
+			fields.skipped = append(fields.skipped, f.skippedAs("is ambiguous, so JSON leaves it out; rename it"))
 		default:
-			f.index = len(fields.inOrder)
+			f.position = len(fields.inOrder)
 			fields.inOrder = append(fields.inOrder, f)
 			fields.byName[f.name] = f
 		}
@@ -50,7 +52,7 @@ func fieldsOf(t reflect.Type) structFields {
 }
 
 // collect adds the fields of a struct that is embedded in the outer ones.
-func (fields *structFields) collect(t reflect.Type, outer []reflect.Type) {
+func (fields *structFields) collect(t reflect.Type, outer []reflect.Type, outerIndex []int) {
 	if slices.Contains(outer, t) {
 		return
 	}
@@ -60,21 +62,23 @@ func (fields *structFields) collect(t reflect.Type, outer []reflect.Type) {
 		name, options := words[0], words[1:]
 		isNamed := name != "" && !strings.ContainsFunc(name, isInvalidInTag)
 		isEmbedded := declared.Anonymous && inner.Kind() == reflect.Struct
+		index := slices.Concat(outerIndex, declared.Index)
 		switch {
 		case tag == "-":
 		case isEmbedded && !isNamed:
-			fields.collect(inner, append(outer, t))
+			fields.collect(inner, append(outer, t), index)
 		case isEmbedded || declared.IsExported():
-			f := &structField{name: name, goType: declared.Type, rank: 2 * len(outer)}
+			f := &structField{name: name, goType: declared.Type, index: index, rank: 2 * len(outer)}
 			if !isNamed {
 				f.name, f.rank = declared.Name, f.rank+1
 			}
 			isScalar := inner.Kind() <= reflect.Float64 || inner.Kind() == reflect.String
 			f.isQuoted = isScalar && slices.Contains(options, "string")
-			f.mayBeOmitted = slices.Contains(options, "omitempty") || slices.Contains(options, "omitzero")
+			f.isOmittedStruct = declared.Type.Kind() == reflect.Struct && slices.Contains(options, "omitzero")
 			fields.inOrder = append(fields.inOrder, f)
 		case declared.Name != "_" && holdsData(t) && holdsData(inner):
-			fields.skipped = append(fields.skipped, declared.Name)
+			const problem = "is unexported, so JSON leaves it out; export it, or give it the json tag '-'"
+			fields.skipped = append(fields.skipped, &structField{name: declared.Name, index: index, whySkipped: problem})
 		}
 	}
 }

@@ -97,13 +97,13 @@ type jsonEditor struct {
 	copied int
 }
 
-// replace changes data[from:to], which comes after all earlier changes.
-func (e *jsonEditor) replace(from, to int, text []byte) {
+// replaceLast changes the name or the value that the scanner has just passed.
+func (e *jsonEditor) replaceLast(old, text []byte) {
 	if e.edited == nil {
 		e.edited = make([]byte, 0, len(e.data)+len(text))
 	}
-	e.edited = append(append(e.edited, e.data[e.copied:from]...), text...)
-	e.copied = to
+	e.edited = append(append(e.edited, e.data[e.copied:e.at-len(old)]...), text...)
+	e.copied = e.at
 }
 
 func (e *jsonEditor) result() []byte {

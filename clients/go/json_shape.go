@@ -1,12 +1,16 @@
 package seriatim
 
 import (
+	"bytes"
 	"encoding"
 	"encoding/json"
 	"math/big"
 	"reflect"
+	"slices"
 	"sync"
 	"time"
+
+	"google.golang.org/protobuf/proto"
 )
 
 // shape says how encoding/json reads a Go type. Shapes can form cycles, and never change once
@@ -28,7 +32,8 @@ const (
 	shapeMap
 	shapeList
 	shapeUntyped
-	shapeBool
+	shapeInterface // With methods.
+	shapeBool      // From here on, the kinds are scalars that only the standard library reads.
 	shapeText
 	shapeBytes
 	shapeInteger
@@ -40,10 +45,9 @@ const (
 
 // jsonType has what the JSON codec knows about a type.
 type jsonType struct {
-	shape    *shape
-	mayLose  bool      // Some part of it can round a number, cut a list, or read two members as one.
-	unstored []finding // The parts that encoding/json leaves out.
-	unread   []finding // The parts that it writes and can't read.
+	shape        *shape
+	mayOmit      bool // The JSON of some values lacks a part.
+	hasInterface bool
 }
 
 var jsonTypes sync.Map // From reflect.Type to *jsonType.
@@ -55,12 +59,10 @@ func jsonTypeOf(t reflect.Type) *jsonType {
 	shapes := shapeSet{}
 	made := &jsonType{shape: shapes.of(t)}
 	for part, s := range shapes {
-		isArray := s.kind == shapeList && part.Kind() == reflect.Array
-		if s.kind == shapeFloat || s.kind == shapeUntyped || s.kind == shapeStruct || isArray {
-			made.mayLose = true
-		}
+		made.hasInterface = made.hasInterface || part.Kind() == reflect.Interface
+		needsAddress := s.writesItself && !marshals(part)
+		made.mayOmit = made.mayOmit || made.hasInterface || needsAddress || s.masksText() || s.fields.skipped != nil
 	}
-	made.findFlaws(made.shape, nil, map[*shape]bool{})
 	jsonTypes.Store(t, made)
 	return made
 }
@@ -86,9 +88,32 @@ func (set shapeSet) of(t reflect.Type) *shape {
 		for _, f := range s.fields.inOrder {
 			f.shape = set.of(f.goType)
 		}
+		if s.writesItself || s.readsItself || reflect.PointerTo(t).Implements(reflect.TypeFor[proto.Message]()) {
+			s.fields.skipped = s.hiddenByTime() // Its own code looks after the other fields.
+		}
 	}
 	return s
 }
+
+// hiddenByTime gives the fields of a struct that has got its MarshalJSON from an embedded time.Time.
+func (s *shape) hiddenByTime() (hidden []*structField) {
+	embedded, _ := s.goType.FieldByName("Time")
+	sample := []byte(`"2001-02-03T04:05:06Z"`)
+	if !embedded.Anonymous || !bytes.Equal(rewritten(s.goType, sample), sample) {
+		return nil
+	}
+	for _, f := range s.fields.inOrder {
+		if !slices.Equal(f.index, embedded.Index) {
+			hidden = append(hidden, f.skippedAs("is lost, since its struct embeds a time.Time; give that time a name"))
+		}
+	}
+	return hidden
+}
+
+// masksText is true for a string type that writes itself, and can't read itself, as a secret does.
+func (s *shape) masksText() bool { return s.kind == shapeText && s.writesItself }
+
+func (s *shape) newValue() any { return reflect.New(s.goType).Interface() }
 
 func kindOf(t reflect.Type, readsItself bool) shapeKind {
 	switch t {
@@ -108,12 +133,14 @@ func kindOf(t reflect.Type, readsItself bool) shapeKind {
 		return shapeOther
 	case kind == reflect.Map:
 		return shapeMap
-	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8:
+	case kind == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && !unmarshals(reflect.PointerTo(t.Elem())):
 		return shapeBytes
 	case kind == reflect.Slice || kind == reflect.Array:
 		return shapeList
 	case kind == reflect.Interface && t.NumMethod() == 0:
 		return shapeUntyped
+	case kind == reflect.Interface:
+		return shapeInterface
 	case kind == reflect.Bool:
 		return shapeBool
 	case kind == reflect.String:

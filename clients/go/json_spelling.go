@@ -45,6 +45,8 @@ func goSpelling(value []byte, kind shapeKind, isQuoted bool) []byte {
 // stored value, so that its writer can still read it. It gives nil if the forms are the same.
 func storedSpelling(value []byte, kind shapeKind, isQuoted bool) func([]byte) []byte {
 	switch isText := value[0] == '"'; {
+	case value[0] == 'n':
+		return nil
 	case kind == shapeDuration && isText && bytes.ContainsRune(value, 'P'):
 		return toISODuration
 	case kind != shapeInteger && kind != shapeFloat && kind != shapeDecimal || isText == isQuoted:

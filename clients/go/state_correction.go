@@ -3,30 +3,37 @@ package seriatim
 import (
 	"context"
 	"encoding/json"
-	"time"
+	"errors"
+	"slices"
 
 	"seriatim.invalid/seriatim/seriatimadmin"
 )
 
-const correctionReadTimeMax = time.Second
-
-// droppedBy lists the unknown fields that a correction would drop. A correction also repairs a
-// state that nobody can read, so this never fails, and leaves it most of its time.
-func (s *Steps[T, S, R]) droppedBy(ctx context.Context, group string, corrected []byte) []finding {
-	codec, isJSON := s.states.(jsonCodec[S])
-	if !isJSON {
-		return nil
+// corrected gives the bytes that a correction stores. If the type can't read the stored state, the
+// correction is a repair, and keeps nothing.
+func (s *Steps[T, S, R]) corrected(ctx context.Context, group string, state S) ([]byte, error) {
+	data, err := encodeState(s.states, state)
+	if _, isJSON := s.states.(jsonCodec[S]); err != nil || !isJSON && !isContainer(data) {
+		return data, err
 	}
-	timeout := correctionReadTimeMax
-	if deadline, ok := ctx.Deadline(); ok {
-		timeout = min(timeout, time.Until(deadline)/4)
-	}
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	request := seriatimadmin.GetStateRequest{Topic: s.topic.name, Name: s.name, Group: group}
 	stored, err := s.admin().GetState(ctx, request)
-	if err != nil || !json.Valid(stored.State) {
-		return nil
+	if err != nil && !errors.Is(err, ErrRecordsDamaged) {
+		return nil, asError(err).with(NotApplied)
 	}
-	return droppedFields(stateRemainder(codec.shape, stored.State), corrected, warnUnknownCorrected)
+	if err != nil || len(stored.State) == 0 {
+		return data, nil
+	}
+	data = slices.Clone(data) // The codec can use its buffer again.
+	_, reading, err := readState(s.states, stored.State)
+	if _, isMismatch := errors.AsType[*json.UnmarshalTypeError](err); isMismatch || err != nil && blamesBytes(err) {
+		return data, nil
+	}
+	if err != nil {
+		return nil, decodeError("state", err)
+	}
+	if data, err = reading.merge(ctx, s.topic.client.merges, data); err != nil {
+		return nil, asError(err)
+	}
+	return data, nil
 }

@@ -2,6 +2,7 @@ package seriatim
 
 import (
 	"cmp"
+	"context"
 	"slices"
 
 	pb "seriatim.invalid/seriatim/seriatimpb"
@@ -15,8 +16,8 @@ type Step[T, S, R any] struct {
 	steps    *Steps[T, S, R]
 	state    S
 	hasState bool
-	rest     *remainder // Of the stored state.
-	stored   []byte     // In place of rest, if the codec is not JSON.
+	wasRead  bool
+	reading  *stateReading[S] // Nil: the new state has nothing to keep.
 	effects  pb.Effects
 	err      error // The first one.
 }
@@ -32,13 +33,7 @@ func (s *Steps[T, S, R]) newStep(in *invocation) (*Step[T, S, R], error) {
 		return step, nil
 	}
 	var err error
-	if codec, isJSON := s.states.(jsonCodec[S]); isJSON {
-		step.state, step.rest, err = codec.read(in.task.State, true)
-	} else {
-		step.stored = in.task.State
-		step.state, err = s.states.Decode(in.task.State)
-	}
-	if err != nil {
+	if step.state, step.reading, err = readState(s.states, in.task.State); err != nil {
 		return nil, decodeError("state", err)
 	}
 	return step, nil
@@ -46,33 +41,35 @@ func (s *Steps[T, S, R]) newStep(in *invocation) (*Step[T, S, R], error) {
 
 // State gives the group's state. If it has none, the state is the zero value and ok is false. A
 // change counts only after [Step.SetState].
-func (s *Step[T, S, R]) State() (state S, ok bool) { return s.state, s.hasState }
+func (s *Step[T, S, R]) State() (state S, ok bool) {
+	s.wasRead = true
+	return s.state, s.hasState
+}
 
 // SetState sets the group's state, up to 64 KiB. A state whose encoding is empty counts as none.
-// [Steps.KeepUnknownFields] says what happens to the stored fields that S does not declare.
+//
+// A JSON state keeps the stored fields that S does not declare, so an old worker does not erase what
+// a newer one has added. If it is unclear to which record such a field belongs, the step fails.
 func (s *Step[T, S, R]) SetState(state S) {
-	data, err := encode(s.steps.states, "state", state)
+	data, err := encodeState(s.steps.states, state)
 	if !s.accepts(err) {
 		return
-	}
-	if codec, isJSON := s.steps.states.(jsonCodec[S]); isJSON {
-		codec.log.warnOnce(codec.unread...)
 	}
 	s.state, s.hasState = state, len(data) > 0
 	s.effects.State, s.effects.ClearsState = slices.Clone(data), len(data) == 0
 }
 
-// ReplaceState is like [Step.SetState], but stores exactly this value. It drops the unknown fields
-// without a warning, so use it to migrate a state.
+// ReplaceState is like [Step.SetState], but stores exactly this value. It drops the unknown fields,
+// so use it to migrate a state.
 func (s *Step[T, S, R]) ReplaceState(state S) {
-	s.rest, s.stored = nil, nil
+	s.reading = nil
 	s.SetState(state)
 }
 
 // ClearState removes the group's state.
 func (s *Step[T, S, R]) ClearState() {
 	var none S
-	s.state, s.hasState, s.rest, s.stored = none, false, nil, nil
+	s.state, s.hasState, s.reading = none, false, nil
 	s.effects.State, s.effects.ClearsState = nil, true
 }
 
@@ -151,17 +148,21 @@ func (s *Step[T, S, R]) accepts(err error) bool {
 }
 
 // end gives the error of the handler's call.
-func (s *Step[T, S, R]) end(in *invocation, handlerErr error) error {
+func (s *Step[T, S, R]) end(ctx context.Context, in *invocation, handlerErr error) (err error) {
 	if handlerErr != nil {
 		return handlerErr
 	}
-	if s.err == nil && s.rest != nil && len(s.effects.State) > 0 {
-		warn := s.steps.valueLog().warnOnce
-		s.effects.State = mergeState(s.effects.State, s.rest, s.steps.keepsUnknownFields, warn)
-	}
-	if s.err == nil && s.stored != nil && len(s.effects.State) > 0 {
-		s.steps.valueLog().warnOnce(droppedByCodec[S](s.stored, s.effects.State)...)
+	if s.err != nil {
+		return s.err
 	}
 	in.effects = &s.effects
-	return s.err
+	if s.wasRead && len(s.effects.State) == 0 && s.reading.hasGeneratedValue() {
+		s.effects.State = s.reading.read // The next step must see the same value.
+	}
+	if s.reading != nil && len(s.effects.State) > 0 {
+		ctx, cancel := in.job.beforeTimeout(ctx)
+		defer cancel()
+		s.effects.State, err = s.reading.merge(ctx, s.steps.topic.client.merges, s.effects.State)
+	}
+	return err
 }

@@ -14,40 +14,18 @@ type Steps[T, S, R any] struct {
 	subscription[T]
 	states  Codec[S]
 	replies Codec[R]
-
-	keepsUnknownFields bool
 }
 
 // NewSteps gives the handle of a subscription with steps. It makes no call; [Steps.Create] creates
 // the subscription. If you need no states or no replies, pass [None] as their codec.
 func NewSteps[T, S, R any](topic *Topic[T], name string, states Codec[S], replies Codec[R]) *Steps[T, S, R] {
-	s := &Steps[T, S, R]{subscription: subscription[T]{topic: topic, name: name, hasSteps: true}}
-	s.states, s.replies = withLog(states, s.valueLog()), withLog(replies, s.valueLog())
-	return s
+	return &Steps[T, S, R]{subscription[T]{topic: topic, name: name, hasSteps: true}, states, replies}
 }
 
-func (s *Steps[T, S, R]) valueLog() valueLog {
-	if s.topic == nil {
-		return valueLog{}
-	}
-	return valueLog{s.topic.client, s.topic.name, s.name}
-}
-
-// KeepUnknownFields gives a handle whose steps keep the stored fields that S does not declare. So
-// an old worker does not erase what a newer one has added. The states' codec must be [JSON].
+// KeepUnknownFields gives the handle itself.
 //
-// [Step.SetState] puts each such field back exactly, if the new state still has its object at the
-// same path of fields and map keys. A declared field or a removed map key never returns. Nothing
-// returns inside an array, or inside a type with its own UnmarshalJSON. With or without this
-// option, the client warns once when a step loses a field.
-func (s *Steps[T, S, R]) KeepUnknownFields() *Steps[T, S, R] {
-	if _, isJSON := s.states.(jsonCodec[S]); !isJSON {
-		s.valueLog().warnOnce(finding{warning: warnOtherCodec})
-	}
-	keeping := *s
-	keeping.keepsUnknownFields = true
-	return &keeping
-}
+// Deprecated: Steps always keep unknown fields.
+func (s *Steps[T, S, R]) KeepUnknownFields() *Steps[T, S, R] { return s }
 
 // Worker is like [Subscription.Worker]. The step takes effect if the handler returns nil. A group
 // whose state can't be decoded is parked.
@@ -63,7 +41,7 @@ func (s *Steps[T, S, R]) Worker(
 		if err != nil {
 			return undecodable(err, Reject)
 		}
-		return step.end(in, handler(ctx, delivery, step))
+		return step.end(ctx, in, handler(ctx, delivery, step))
 	})
 }
 
@@ -82,7 +60,7 @@ func (s *Steps[T, S, R]) BatchWorker(
 		if err != nil {
 			return undecodable(err, Reject) // Several messages first come again one by one.
 		}
-		return step.end(in, handler(ctx, batch, step))
+		return step.end(ctx, in, handler(ctx, batch, step))
 	})
 }
 
@@ -150,7 +128,7 @@ type StateCorrection[S any] struct {
 }
 
 // CorrectState changes the state of a group from outside a step. A parked group stays parked. It
-// stores exactly this value, and warns once if that drops a JSON field that S does not declare.
+// keeps unknown fields as [Step.SetState] does, unless S can't read the stored state.
 func (s *Steps[T, S, R]) CorrectState(
 	ctx context.Context, group string, correction StateCorrection[S],
 ) error {
@@ -165,19 +143,14 @@ func (s *Steps[T, S, R]) CorrectState(
 		Who:          correction.Audit.Who,
 		Why:          correction.Audit.Why,
 	}
-	var dropped []finding
+	var err error
 	if !correction.Clear {
-		var err error
-		if request.State, err = encode(s.states, "state", correction.State); err != nil {
+		if request.State, err = s.corrected(ctx, group, correction.State); err != nil {
 			return err
 		}
-		dropped = s.droppedBy(ctx, group, request.State)
 	}
-	if _, err := s.admin().SetState(ctx, request); err != nil {
-		return err
-	}
-	s.valueLog().warnOnce(dropped...)
-	return nil
+	_, err = s.admin().SetState(ctx, request)
+	return err
 }
 
 // StateChoice says what a rewind does to the group's state.

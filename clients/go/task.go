@@ -64,6 +64,7 @@ func (c *Client) Work(ctx context.Context, config WorkerConfig, handler Handler)
 
 // invocation is one call of a handler, for a range of a task's messages.
 type invocation struct {
+	job      *job
 	task     *pb.Task
 	from, to int
 

@@ -18,7 +18,7 @@ type Topic[T any] struct {
 
 // NewTopic gives the handle of a topic. It makes no call; [Topic.Create] creates the topic.
 func NewTopic[T any](client *Client, name string, codec Codec[T]) *Topic[T] {
-	return &Topic[T]{client: client, name: name, codec: withLog(codec, valueLog{client, name, ""})}
+	return &Topic[T]{client: client, name: name, codec: codec}
 }
 
 // Name gives the topic's name.

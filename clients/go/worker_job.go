@@ -108,7 +108,7 @@ func (w *Worker) runJob(j *job) {
 	if count > perCall {
 		began, chain.state = time.Now(), slices.Clone(j.task.State)
 	}
-	j.in = invocation{task: j.task, to: min(perCall, count)}
+	j.in = invocation{job: j, task: j.task, to: min(perCall, count)}
 	w.callHandler(j, &j.firstContext)
 	for from := perCall; from < count; from += perCall {
 		if j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_DONE {
@@ -126,7 +126,7 @@ func (w *Worker) runJob(j *job) {
 			j.result.Outcome, j.result.DoneMessages = pb.TaskOutcome_TASK_OUTCOME_NOT_STARTED, uint32(from)
 			return
 		}
-		j.in = invocation{task: j.task, from: from, to: min(from+perCall, count)}
+		j.in = invocation{job: j, task: j.task, from: from, to: min(from+perCall, count)}
 		w.callHandler(j, ctx)
 	}
 }
@@ -147,7 +147,8 @@ func (w *Worker) callHandler(j *job, own *handlerContext) {
 		} else if err == errNoReturn {
 			j.fail(in, err)
 		}
-		if j.result.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED {
+		_, isOfMerge := err.(mergeFailure)
+		if j.result.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED && !isOfMerge {
 			err = nil // It is no failure.
 		}
 		if err != nil && (j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_FAILED || isLogged(j.task.Attempt)) {

@@ -28,8 +28,18 @@ func tickOf(t time.Time) tick { return tick(t.Sub(firstTick).Milliseconds()) }
 // hasUsedItsTime goes by the task's age, since a node does not say why a task is lost.
 func (j *job) hasUsedItsTime() bool {
 	limit := j.stream.worker.config.TaskTimeout
-	age := time.Duration(tickOf(time.Now())-j.came) * time.Millisecond
-	return limit > 0 && age >= limit-min(limit/2, transitMax)
+	return limit > 0 && j.age() >= limit-min(limit/2, transitMax)
+}
+
+func (j *job) age() time.Duration { return time.Duration(tickOf(time.Now())-j.came) * time.Millisecond }
+
+// beforeTimeout limits a wait for a node to half of the time that the task has left. At the task's
+// timeout, the message would get the blame.
+func (j *job) beforeTimeout(ctx context.Context) (context.Context, context.CancelFunc) {
+	if limit := j.stream.worker.config.TaskTimeout; limit > 0 {
+		return context.WithTimeout(ctx, (limit-j.age())/2)
+	}
+	return ctx, func() {}
 }
 
 // reportLoss logs that the node has taken a task from its handler.

@@ -89,8 +89,7 @@ func OpenShop(ctx context.Context, client *seriatim.Client, paymentTime time.Dur
 	if err := customers.Create(ctx, seriatim.TopicConfig{Retention: 30 * 24 * time.Hour}); err != nil {
 		return nil, err
 	}
-	checkout := seriatim.NewSteps(customers, "checkout", seriatim.JSON[Customer](), seriatim.JSON[Reply]()).
-		KeepUnknownFields()
+	checkout := seriatim.NewSteps(customers, "checkout", seriatim.JSON[Customer](), seriatim.JSON[Reply]())
 	config := seriatim.SubscriptionConfig{EmitsTo: []string{customers.Name()}}
 	if err := checkout.Create(ctx, config); err != nil {
 		return nil, err
