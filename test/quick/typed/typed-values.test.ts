@@ -320,9 +320,9 @@ describe('writing', () => {
   }
   class Account {
     readonly name = 'ann';
-    #cents = 5;
-    pay(): void {
-      this.#cents--;
+    readonly #cents = 5;
+    balance(): number {
+      return this.#cents;
     }
   }
 

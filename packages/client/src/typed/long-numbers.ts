@@ -6,6 +6,9 @@ export const NUMBER_MARK: string = randomUUID();
 
 /** A double holds any other number. */
 const CANDIDATE = /(?:^|[:,[\s])(-?(?:[\d.]{16}|[\d.]{1,15}[eE][+-]?\d{3})[\d.eE+-]*)/g;
+/** Each candidate has one of these. Spelled out, they let the search skip most of a text. */
+const MANY_DIGITS = new RegExp('[\\d.]'.repeat(16));
+const LARGE_EXPONENT = /[eE][+-]?\d\d\d+(?![^\s,\]}])/;
 const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /** A longer integer counts as a decimal, because a bigint of it takes too long to convert. */
 const INTEGER = /^-?\d{1,1000}$/;
@@ -16,6 +19,7 @@ const DOUBLE_DIGITS = 17;
 
 /** Valid JSON with each long number as a marked string. Null: it has none. */
 export function markLongNumbers(json: string): string | null {
+  if (!MANY_DIGITS.test(json) && !LARGE_EXPONENT.test(json)) return null;
   CANDIDATE.lastIndex = 0;
   for (let match = CANDIDATE.exec(json); match !== null; match = CANDIDATE.exec(json)) {
     if (!isLong(match[1] as string)) continue;
