@@ -22,7 +22,7 @@ it('refuses bad input before it sends, and the calls beside it succeed', async (
   const { broker, serve, ann } = await startBank();
   await serve();
   const deep = JSON.parse('['.repeat(30_000) + ']'.repeat(30_000));
-  const inputs = [{ cents: -1 }, { cents: 1 / 0 }, { cents: 1n }, undefined, { cents: 1, deep }];
+  const inputs = [{ cents: -1 }, { cents: 1 / 0 }, { cents: 2n ** 60n }, undefined, { cents: 1, deep }];
   const calls = [...inputs.map((input) => ann.deposit(input as never)), ann.balance({ id: 'a' } as never)];
   const errors = Promise.all(calls.map((call) => call.catch((error) => error)));
   expect(await ann.deposit({ cents: 5 })).toBe(5);
@@ -75,6 +75,19 @@ it('applies each transformation once, also with asynchronous schemas', async () 
   await counter.pass(3);
   await broker.drain();
   expect(await counters.state('b')).toBe(6);
+});
+
+it("ends a call at its timeout or signal while the input's schema hangs", async () => {
+  const { broker, cluster } = await startBank();
+  const input = z.int().refine(() => new Promise(() => {}));
+  const { add } = cluster.entity('wallets', { ...WALLET, methods: { add: { input } } }).of('ann');
+  const abort = new AbortController();
+  const cancelled = add(1, { signal: abort.signal });
+  abort.abort();
+  await expect(cancelled).rejects.toMatchObject({ code: 'CANCELLED', outcome: 'not-applied' });
+  const late = add(1, { timeout: '1s' }).catch((error) => error);
+  await broker.advance('2s');
+  expect(await late).toMatchObject({ code: 'DEADLINE', outcome: 'not-applied' });
 });
 
 it('refuses an input for which the schema throws, without the text of the exception', async () => {

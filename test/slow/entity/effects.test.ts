@@ -244,17 +244,19 @@ it('keeps the money of a transfer to a misspelt entity, or to a plain topic', as
   expect((await cluster.admin.topics.list()).map(({ name }) => name).sort()).toEqual(['mail', 'wallets']);
 });
 
-it("warns once of a field that the schema lacks, and not of a newer worker's field", async () => {
-  const { cluster, serve, ann, stored, warnings } = await startBank();
-  await serve({ transfer: (self, { to }) => void Object.assign(self.state, { payee: to, none: undefined }) });
-  await ann.deposit({ cents: 1 });
+it("refuses a field that the schema lacks, and keeps a newer worker's field", async () => {
+  const { cluster, serve, ann, stored } = await startBank();
+  await serve({
+    transfer: (self, { to }) => void Object.assign(self.state, { payee: to === 'nobody' ? undefined : to }),
+  });
+  const refusal = { code: 'INVALID_RESULT', message: expect.stringContaining('payee') };
+  await expect(ann.transfer({ to: 'bob', cents: 1 })).rejects.toMatchObject(refusal);
+  expect(await stored()).toBeUndefined();
   await cluster.admin.subscriptions.setState('wallets', 'entity', 'ann', '{"cents":1,"level":2}');
-  for (const to of ['bob', 'eve']) await ann.transfer({ to, cents: 1 });
+  await expect(ann.transfer({ to: 'bob', cents: 1 })).rejects.toMatchObject(refusal);
+  await ann.transfer({ to: 'nobody', cents: 1 });
   await ann.deposit({ cents: 1 });
-  expect(warnings.mock.calls).toMatchObject([
-    [expect.stringContaining('"payee"'), { code: 'SERIATIM_STATE_FIELD_UNKNOWN' }],
-  ]);
-  expect(await stored()).toBe('{"cents":2,"payee":"eve","level":2}');
+  expect(await stored()).toBe('{"cents":2,"level":2}');
 });
 
 it('keeps a credit that overflows its target, until a wider schema can book it', async () => {

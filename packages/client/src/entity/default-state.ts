@@ -1,6 +1,12 @@
+import { writeValue } from '../typed/json-value.ts';
 import type { SchemaResult, StandardSchema } from '../typed/standard-schema.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
 import { plainCopy } from './plain-copy.ts';
+
+/** A default that varies among a few values, such as a test group, shows that within these. */
+const SAMPLES = 100;
+/** A date can stay the same for all samples, but it has a year or a longer number. */
+const MAYBE_TIME = /\d{4}/;
 
 /** A schema's issues are expensive, so each schema is asked only once in vain. */
 const withoutDefault = new WeakSet<StandardSchema>();
@@ -17,6 +23,21 @@ export function defaultState(schema: StandardSchema): Eventually<{ readonly valu
     () => andThen(schema['~standard'].validate(undefined), accepted),
     () => ({ value: undefined }),
   );
+}
+
+/**
+ * The JSON of the default state, if that is a constant. A schema does not tell whether it generates
+ * its default, so this takes samples. In doubt it gives null, which only costs a stored state.
+ */
+export async function constantDefault(schema: StandardSchema): Promise<string | null> {
+  const sample = async (): Promise<string | null> => {
+    const written = writeValue((await defaultState(schema)).value);
+    return written.issues === undefined ? written.value : null;
+  };
+  const json = await sample();
+  if (json === null || MAYBE_TIME.test(json)) return null;
+  for (let count = 1; count < SAMPLES; count++) if ((await sample()) !== json) return null;
+  return json;
 }
 
 /** A schema can give the same default object to all keys, and handlers change states in place. */

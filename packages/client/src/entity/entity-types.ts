@@ -39,7 +39,8 @@ export interface EntityDefinition {
 /** One method of an entity. Its schemas see each value after its conversion to JSON. */
 export interface EntityMethod {
   /**
-   * The caller passes this schema's input, and the handler gets its output.
+   * The caller passes this schema's input, and the handler gets its output. A field that only the
+   * sender's schema has waits for a newer worker.
    * @defaultValue the method takes nothing
    */
   readonly input?: StandardSchema | undefined;
@@ -132,7 +133,8 @@ export interface EntitySelf<Definition extends EntityDefinition> {
   /**
    * Change it in place, or assign it. `undefined` removes it. What you change must be valid input
    * of the schema. Stored fields that the schema does not know stay, as with {@link TypedStep.set}.
-   * If you set such a field, the worker warns with SERIATIM_STATE_FIELD_UNKNOWN.
+   * If you set such a field, the result is INVALID_RESULT. A method that only reads the state stores
+   * the defaults that it has seen, unless the key has no state and its default is a constant.
    */
   get state(): EntityState<Definition>;
   set state(state: EntityState<Definition> | undefined);

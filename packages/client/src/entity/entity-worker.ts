@@ -3,6 +3,7 @@ import { RUN_OPTIONS } from '../consumer/consumer-config.ts';
 import type { DeliveredMessage } from '../consumer/delivery.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import { invalidArgument } from '../contracts/arguments.ts';
+import { constantDefault } from './default-state.ts';
 import { type CheckedDefinition, withHandlers } from './definition.ts';
 import type { EntityCluster } from './entity-cluster.ts';
 import { EntitySetup } from './entity-setup.ts';
@@ -35,7 +36,7 @@ export async function startWorker(
   const setup = new EntitySetup(cluster, definition);
   await setup.ensureEntity();
 
-  const runner = new MethodRunner(definition, setup, cluster.clock);
+  const runner = new MethodRunner(definition, setup, cluster.clock, await constantDefault(definition.state));
   const router = new RequestRouter(methods, runner, cluster.clock);
   const consumer = cluster.consumer({
     topic: definition.name,

@@ -49,7 +49,7 @@ export class Entity<Definition extends EntityDefinition> {
     this.#cluster = cluster;
     this.#topic = cluster.topic(name, { schema: ANY_JSON });
     const offered = [...this.#definition.methods.values()].filter(({ internal }) => !internal);
-    this.#callers = offered.map((method) => new MethodCaller(cluster, name, method));
+    this.#callers = offered.map((method) => new MethodCaller(cluster, this.#topic, method));
     definitions.set(this, this.#definition);
   }
 
@@ -84,7 +84,8 @@ export class Entity<Definition extends EntityDefinition> {
   /**
    * Gives the committed state of a key. It needs no running worker, and does not wait for the key's
    * pending messages. Throws UNKNOWN_TOPIC before the first {@link serve}, and INVALID_MESSAGE if
-   * the state does not fit the schema.
+   * the state does not fit the schema. It stores nothing, so a generated default is a new one each
+   * time, until a method has read the state.
    */
   async state(key: string): Promise<EntityState<Definition>> {
     const schema = this.#definition.state;

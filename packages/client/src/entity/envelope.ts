@@ -1,7 +1,7 @@
 /** The JSON of an entity's messages and replies. `docs/build/entities.md` describes it. */
 import type { Buffer } from 'node:buffer';
 import type { StoredMessage } from '../contracts/record.ts';
-import { readValue } from '../typed/json-value.ts';
+import { fieldOf, type ParsedValue, parseValue, readValue } from '../typed/json-value.ts';
 import { ANY_JSON } from '../typed/schema-check.ts';
 import type { SchemaResult, StandardSchema } from '../typed/standard-schema.ts';
 import { andThen } from './eventually.ts';
@@ -16,7 +16,7 @@ export interface Envelope {
   readonly type: 'call' | 'send';
   /** Undefined: the message names none. */
   readonly method: string | undefined;
-  readonly input: unknown;
+  readonly input: ParsedValue;
 }
 
 export interface ReplyEnvelope {
@@ -30,14 +30,22 @@ export const isMethodName = (name: string): boolean =>
 
 /** Takes any bytes. */
 export function envelopeOf({ value, timer }: StoredMessage): Envelope {
-  const json = readValue(ANY_JSON, value) as { readonly value?: unknown };
-  const { call, send = null, input } = Object(json.value);
+  const json = parsedOrNothing(value);
+  const { call, send = null } = Object(json.value);
   const method: unknown = send ?? call;
   return {
     type: send === null && timer === undefined ? 'call' : 'send',
     method: typeof method === 'string' ? method : undefined,
-    input,
+    input: fieldOf(json, 'input'),
   };
+}
+
+/** The input in the JSON of a call or a send, as a worker will get it. */
+export const inputIn = (json: string): ParsedValue => fieldOf(parsedOrNothing(json), 'input');
+
+function parsedOrNothing(json: string | Uint8Array): ParsedValue {
+  const parsed = parseValue(json);
+  return parsed.issues === undefined ? parsed.value : parsedOrNothing('null');
 }
 
 export const refusalJson = ({ code, message }: Refusal): string =>
@@ -54,7 +62,15 @@ export function replySchema(
   outputSchema: StandardSchema | undefined,
 ): StandardSchema<unknown, ReplyEnvelope> {
   const wrapped = (result: SchemaResult<unknown>): SchemaResult<ReplyEnvelope> =>
-    result.issues === undefined ? { value: { output: result.value } } : result;
+    result.issues === undefined
+      ? { value: { output: result.value } }
+      : // The reader finds a long number that the schema has refused by its path.
+        {
+          issues: Array.from(result.issues, ({ message, path = [] }) => ({
+            message,
+            path: ['output', ...path],
+          })),
+        };
   return {
     '~standard': {
       version: 1,

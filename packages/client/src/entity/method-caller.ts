@@ -1,15 +1,15 @@
 import type { Buffer } from 'node:buffer';
 import { CallError } from '../calls/call-error.ts';
-import { type MessageCallOptions, readCallOptions } from '../calls/call-options.ts';
+import { type CheckedOptions, type MessageCallOptions, readCallOptions } from '../calls/call-options.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { DEFAULT_PRODUCER_CONFIG } from '../producer/producer-config.ts';
-import { describeIssues } from '../typed/json-value.ts';
-import type { SchemaIssue, StandardSchema } from '../typed/standard-schema.ts';
+import { describeIssues, writeValue } from '../typed/json-value.ts';
+import type { StandardSchema } from '../typed/standard-schema.ts';
 import type { TypedTopic } from '../typed/typed-topic.ts';
 import type { CheckedMethod } from './definition.ts';
+import { headersFor } from './dropped-fields.ts';
 import type { EntityCluster } from './entity-cluster.ts';
-import { ENTITY_SUBSCRIPTION, type ReplyEnvelope, refusalIn, replySchema } from './envelope.ts';
-import { andThen } from './eventually.ts';
+import { ENTITY_SUBSCRIPTION, inputIn, type ReplyEnvelope, refusalIn, replySchema } from './envelope.ts';
 import { invalidInput, readInput, sortedInput } from './method-input.ts';
 import { Refusal } from './refusal.ts';
 
@@ -24,11 +24,11 @@ export class MethodCaller {
   readonly #topic: TypedTopic<unknown>;
   readonly #replySchema: StandardSchema<unknown, ReplyEnvelope>;
 
-  constructor(cluster: EntityCluster, entity: string, method: CheckedMethod) {
+  constructor(cluster: EntityCluster, topic: TypedTopic<unknown>, method: CheckedMethod) {
     this.name = method.name;
     this.#cluster = cluster;
     this.#method = method;
-    this.#topic = cluster.topic(entity, { schema: callSchema(method) });
+    this.#topic = topic;
     this.#replySchema = replySchema(method.output);
   }
 
@@ -41,8 +41,18 @@ export class MethodCaller {
       signal: given?.signal,
       schema: this.#replySchema,
     };
-    const message = { group: key, value: { call: this.name, input: sortedInput(this.#method, input) } };
     const deadline = clock.now() + options.timeout;
+    const value = { call: this.name, input: sortedInput(this.#method, input) };
+    const json = writeValue(value);
+    if (json.issues !== undefined)
+      throw invalidInput(describeIssues(json.issues, `the input of ${this.name}`));
+    let read = readInput(this.#method, inputIn(json.value));
+    if (read instanceof Promise) {
+      read = await this.#inTime(read, options.timeout, checked.signal);
+      options.timeout = Math.max(deadline - clock.now(), 1);
+    }
+    if (read instanceof Refusal) throw read;
+    const message = { group: key, value, headers: headersFor(read.dropped) };
     for (;;) {
       try {
         const { output, refusal } = await this.#topic.call(ENTITY_SUBSCRIPTION, message, options);
@@ -60,10 +70,33 @@ export class MethodCaller {
     }
   }
 
+  /** The call's timeout and signal also hold for an asynchronous schema. */
+  async #inTime<Value>(
+    check: Promise<Value>,
+    timeout: number,
+    signal: CheckedOptions['signal'],
+  ): Promise<Value> {
+    let end = (): void => {};
+    const stopped = new Promise<never>((_resolve, reject) => {
+      const stop = (): void => {
+        const problem = `the call ended before the schema had checked the input of ${this.name}; nothing was sent`;
+        reject(
+          new SeriatimError(signal?.aborted ? 'CANCELLED' : 'DEADLINE', problem, { outcome: 'not-applied' }),
+        );
+      };
+      const cancel = this.#cluster.clock.schedule(timeout, stop);
+      signal?.addEventListener('abort', stop);
+      if (signal?.aborted) stop();
+      end = () => {
+        cancel();
+        signal?.removeEventListener('abort', stop);
+      };
+    });
+    return Promise.race([check, stopped]).finally(end);
+  }
+
   #explained(error: SeriatimError): Error {
     const { code, details, message } = error;
-    const issues = details['issues'] as readonly SchemaIssue[] | undefined;
-    if (issues !== undefined) return invalidInput(describeIssues(issues, `the input of ${this.name}`));
     if (!isMissing(error)) return error;
     const advice = `a worker creates the entity ${this.#topic.name} with serve()`;
     return new SeriatimError(code, `${message}; ${advice}`, { details, cause: error });
@@ -72,14 +105,3 @@ export class MethodCaller {
 
 const isMissing = ({ code }: SeriatimError): boolean =>
   code === 'UNKNOWN_TOPIC' || code === 'UNKNOWN_SUBSCRIPTION';
-
-/** A typed call throws what its schema throws, and sends nothing. */
-function callSchema(method: CheckedMethod): StandardSchema {
-  const accepted = (input: { value: unknown } | Refusal): { value: unknown } => {
-    if (input instanceof Refusal) throw input;
-    return input;
-  };
-  return {
-    '~standard': { version: 1, validate: (call) => andThen(readInput(method, Object(call).input), accepted) },
-  };
-}

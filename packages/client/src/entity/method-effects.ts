@@ -1,17 +1,19 @@
 import { Buffer } from 'node:buffer';
-import { DEFAULT_LIMITS } from '@seriatim/protocol';
+import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
 import { isPromise } from '../consumer/handler-pool.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import { invalidArgument, object } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import { reasonOf } from '../contracts/reason.ts';
 import { checkLimit } from '../contracts/timer-input.ts';
-import { fitting, writeValue } from '../typed/json-value.ts';
-import type { StandardSchema } from '../typed/standard-schema.ts';
+import { fitting, readValue, validateValue, writeValue } from '../typed/json-value.ts';
 import { emitTargets } from '../typed/typed-step.ts';
 import type { CheckedMethod } from './definition.ts';
+import { droppedFields, firstOutside, headersFor } from './dropped-fields.ts';
 import type { Target } from './entity-setup.ts';
+import { inputIn } from './envelope.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
+import { replyJson } from './method-output.ts';
 import type { MutableState } from './mutable-state.ts';
 import { plainCopy } from './plain-copy.ts';
 import { Refusal } from './refusal.ts';
@@ -41,7 +43,7 @@ export class MethodEffects {
 
   send(entity: string, key: unknown, method: CheckedMethod, input: unknown): void {
     this.#add(() =>
-      this.#emit({ type: 'entity', name: entity }, { group: key, value: this.#sendJson(method, input) }),
+      this.#emit({ type: 'entity', name: entity }, { group: key, ...this.#sendContent(method, input) }),
     );
   }
 
@@ -51,7 +53,9 @@ export class MethodEffects {
       const target = emitTargets.get(topic);
       if (target === undefined) throw invalidArgument('topic', 'give a typed topic, or a name');
       const value = fitting(writeValue(message.value), 'the emitted value');
-      this.#check(target.schema, JSON.parse(value), 'the emitted value');
+      this.#watch(() =>
+        andThen(readValue(target.schema, value), (read) => fitting(read, 'the emitted value')),
+      );
       this.#emit({ type: 'topic', name: topic.name }, { ...message, value });
     });
   }
@@ -64,7 +68,7 @@ export class MethodEffects {
     this.#unsetTimers = this.#unsetTimers.filter((other) => other !== name);
     this.#add(() => {
       const { after, at } = object(time, 'time');
-      this.#step.setTimer(name, { after, at, value: this.#sendJson(method, input) });
+      this.#step.setTimer(name, { after, at, ...this.#sendContent(method, input) });
     });
   }
 
@@ -75,10 +79,9 @@ export class MethodEffects {
   reply({ name, output: schema }: CheckedMethod, output: unknown): void {
     this.#add(() => {
       if (schema === undefined) return this.#step.reply('{}');
-      const subject = `the output of ${name}`;
-      const json = fitting(writeValue({ output }), subject);
-      this.#check(schema, JSON.parse(json).output, subject);
-      this.#step.reply(json);
+      return andThen(replyJson(schema, output, `the output of ${name}`), (json) => {
+        if (this.#refusal === null) this.#step.reply(json);
+      });
     });
   }
 
@@ -113,27 +116,32 @@ export class MethodEffects {
     this.targets.push(target);
   }
 
-  #sendJson({ name, input: schema }: CheckedMethod, input: unknown): string {
+  #sendContent({ name, input: schema }: CheckedMethod, given: unknown): MessageContent {
     const subject = `the input of ${name}`;
-    const envelope = { send: name, input: plainCopy(input, 'as given') };
-    const json = fitting(writeValue(envelope), subject);
-    this.#check(schema, JSON.parse(json).input, subject);
-    return json;
-  }
-
-  #check(schema: StandardSchema, value: unknown, subject: string): void {
-    this.#watch(() =>
-      andThen(schema['~standard'].validate(value), (result) => void fitting(result, subject)),
+    const value = fitting(writeValue({ send: name, input: plainCopy(given, 'as given') }), subject);
+    const input = inputIn(value);
+    const dropped = andThen(validateValue(schema, input), (read) =>
+      droppedFields(schema, input, fitting(read, subject)),
     );
+    if (!(dropped instanceof Promise)) return { value, headers: headersFor(dropped) };
+    // The step takes the message now, so an asynchronous schema is too late for the header.
+    this.#watch(async () => {
+      const late = await dropped;
+      if (late === undefined) return;
+      throw new Error(
+        `the schema lacks the field ${firstOutside(late)?.join('.')} in ${subject}; leave it out`,
+      );
+    });
+    return { value };
   }
 
-  #add(effect: () => void): void {
+  #add(effect: () => Eventually<void>): void {
     this.#checkOpen();
     this.#watch(effect);
     if (this.#refusal !== null) throw this.#refusal;
   }
 
-  #watch(work: () => Eventually<void>): void {
+  #watch(work: () => unknown): void {
     const done = orElse(work, (cause) => {
       this.#refusal ??= new Refusal(reasonOf(cause), { code: 'INVALID_RESULT', cause });
     });

@@ -1,20 +1,29 @@
 import { reasonOf } from '../contracts/reason.ts';
-import { describeIssues } from '../typed/json-value.ts';
+import { describeIssues, type ParsedValue, validateValue } from '../typed/json-value.ts';
 import type { SchemaResult } from '../typed/standard-schema.ts';
 import type { CheckedMethod } from './definition.ts';
+import { droppedFields, type Fields } from './dropped-fields.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
 import { plainCopy } from './plain-copy.ts';
 import { Refusal } from './refusal.ts';
 
+/** An input that fits its schema. */
+export interface MethodInput {
+  readonly value: unknown;
+  readonly dropped: Fields | undefined;
+}
+
 /** Parses an input that has come from JSON. It neither throws nor rejects. */
-export function readInput(method: CheckedMethod, input: unknown): Eventually<{ value: unknown } | Refusal> {
-  // The copy keeps a handler from changing the schema's own default.
-  const accepted = (result: SchemaResult<unknown>): { value: unknown } | Refusal =>
-    result.issues === undefined
-      ? { value: plainCopy(result.value, 'as given') }
-      : invalidInput(describeIssues(result.issues, `the input of ${method.name}`));
+export function readInput(method: CheckedMethod, input: ParsedValue): Eventually<MethodInput | Refusal> {
+  const accepted = (result: SchemaResult<unknown>): Eventually<MethodInput | Refusal> => {
+    if (result.issues !== undefined)
+      return invalidInput(describeIssues(result.issues, `the input of ${method.name}`));
+    // The copy keeps a handler from changing the schema's own default.
+    const value = plainCopy(result.value, 'as given');
+    return andThen(droppedFields(method.input, input, result.value), (dropped) => ({ value, dropped }));
+  };
   return orElse(
-    () => andThen(method.input['~standard'].validate(input), accepted),
+    () => andThen(validateValue(method.input, input), accepted),
     // A transformation such as `new URL(text)` throws for bad input. Its text is not for visitors.
     (cause) => invalidInput(`the schema can't read the input of ${method.name}`, { cause }),
   );

@@ -29,11 +29,19 @@ export class MethodRunner {
   readonly #setup: EntitySetup;
   readonly #unfitStates = new UnfitStates();
   readonly #unknownStates: DeployWaits;
+  /** A key needs no stored state while it has this JSON. */
+  readonly #constantDefault: string | null;
 
-  constructor(definition: CheckedDefinition, setup: EntitySetup, clock: ClientClock) {
+  constructor(
+    definition: CheckedDefinition,
+    setup: EntitySetup,
+    clock: ClientClock,
+    constantDefault: string | null,
+  ) {
     this.#definition = definition;
     this.#setup = setup;
     this.#unknownStates = new DeployWaits(clock);
+    this.#constantDefault = constantDefault;
   }
 
   /** If it throws or rejects, the step has no effects. */
@@ -65,9 +73,10 @@ export class MethodRunner {
 
   #stateOf({ message, step }: EntityRequest): Eventually<MutableState> {
     const schema = this.#definition.state;
-    const mutable = (value: unknown): MutableState =>
-      new MutableState(new StepState(step, schema, value, true), value);
-    if (step.sharedState.length === 0) return andThen(defaultState(schema), ({ value }) => mutable(value));
+    const mutable = (value: unknown, unstoredJson?: string | null): MutableState =>
+      new MutableState(new StepState(step, schema, value, true), value, unstoredJson);
+    if (step.sharedState.length === 0)
+      return andThen(defaultState(schema), ({ value }) => mutable(value, this.#constantDefault));
     const reading = orElse<SchemaResult<unknown>>(
       () => readValue(schema, step.sharedState),
       (error) => this.#unfitStates.threw(message, error),

@@ -2,25 +2,29 @@ import { writeValue } from '../typed/json-value.ts';
 import type { StepState } from '../typed/state/step-state.ts';
 import type { Eventually } from './eventually.ts';
 
-/** A state that a handler can change in place. It is stored only if it was changed or assigned. */
+/** A state that a handler can change in place. The next method sees it as this one has left it. */
 export class MutableState {
   readonly #stored: StepState;
   #value: unknown;
   #use: 'none' | 'read' | 'assigned' = 'none';
-  /** The value's JSON when it was first read; null if it has none. */
-  #jsonBefore: string | null = null;
+  /**
+   * The JSON that the next method sees if this one stores nothing. Null: it is unknown. For a stored
+   * state, it is undefined until the first read.
+   */
+  #jsonBefore: string | null | undefined;
 
-  /** `value` is the output that `stored` has, or else the schema's default. */
-  constructor(stored: StepState, value: unknown) {
+  /** `value` is the output that `stored` has, or else the schema's default, which needs `jsonBefore`. */
+  constructor(stored: StepState, value: unknown, jsonBefore?: string | null) {
     this.#stored = stored;
     this.#value = value;
+    this.#jsonBefore = jsonBefore;
   }
 
   read(): unknown {
     if (this.#use === 'none') {
       this.#use = 'read';
       this.#stored.read();
-      this.#jsonBefore = jsonOf(this.#value);
+      if (this.#jsonBefore === undefined) this.#jsonBefore = jsonOf(this.#value);
     }
     return this.#value;
   }
@@ -48,6 +52,8 @@ function jsonOf(value: unknown): string | null {
   try {
     return JSON.stringify(value) ?? null;
   } catch {
-    return null;
+    // Only the slower function can write a bigint.
+    const written = writeValue(value);
+    return written.issues === undefined ? written.value : null;
   }
 }

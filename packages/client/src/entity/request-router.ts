@@ -7,6 +7,7 @@ import { RejectMessage } from '../contracts/reject-message.ts';
 import { emitWarning } from '../contracts/standard-error.ts';
 import type { ServedMethod } from './definition.ts';
 import { DeployWaits, spread } from './deploy-waits.ts';
+import { missedField } from './dropped-fields.ts';
 import { type Envelope, envelopeOf, isMethodName, refusalJson } from './envelope.ts';
 import { andThen, type Eventually, orElse } from './eventually.ts';
 import { invalidInput, readInput } from './method-input.ts';
@@ -21,6 +22,8 @@ const CALL_PAUSE_MILLISECONDS = 100;
 const SEND_PAUSE_MILLISECONDS = 100;
 const SEND_PAUSE_GROWTH = 1.15;
 const SEND_PAUSE_MILLISECONDS_MAX = 30_000;
+/** A field's name comes from the sender, and a worker remembers it after a vain wait. */
+const PATH_LENGTH_MAX = 200;
 const WARNINGS_PER_MINUTE_MAX = 10;
 
 /** Decides for each message whether its method runs, it waits, or it is refused. */
@@ -66,7 +69,11 @@ export class RequestRouter {
     if (type === 'call' && message.attempt > CALL_ATTEMPTS_MAX)
       return this.#refuseAndWarn(request, failedCall());
     return andThen(readInput(method, input), (parsed) => {
-      if (!(parsed instanceof Refusal)) return this.#runner.run(request, method, parsed.value);
+      if (!(parsed instanceof Refusal)) {
+        const path = missedField(parsed.dropped, message)?.join('.').slice(0, PATH_LENGTH_MAX);
+        if (path === undefined) return this.#runner.run(request, method, parsed.value);
+        return this.#awaitWorker(request, `${name}.${path}`, unknownField(name, path));
+      }
       // The sender has checked the input, so its schema might be newer than this worker's.
       if (type === 'send') return this.#retrySend(message, parsed);
       return parsed.cause === undefined ? refuse(request, parsed) : this.#refuseAndWarn(request, parsed);
@@ -98,12 +105,16 @@ export class RequestRouter {
   }
 
   #awaitMethod(request: EntityRequest, name: string): void {
+    if (isMethodName(name)) this.#awaitWorker(request, name, unknownMethod(name));
+    else refuse(request, unknownMethod(name));
+  }
+
+  /** `need` names what this worker lacks, and a newer one might have. */
+  #awaitWorker(request: EntityRequest, need: string, refusal: Refusal): void {
     const { type, message } = request;
-    const refusal = unknownMethod(name);
-    if (!isMethodName(name)) refuse(request, refusal);
-    else if (type === 'send') this.#retrySend(message, refusal);
+    if (type === 'send') this.#retrySend(message, refusal);
     else {
-      this.#unknownCalls.postponeUnlessOver(message, name, refusal.message);
+      this.#unknownCalls.postponeUnlessOver(message, need, refusal.message);
       this.#refuseAndWarn(request, refusal);
     }
   }
@@ -141,6 +152,11 @@ function refuse({ type, message, step }: EntityRequest, refusal: Refusal): void 
 
 const unknownMethod = (name: string): Refusal =>
   new Refusal(`the worker offers no method ${JSON.stringify(name)}`, { code: 'UNKNOWN_METHOD' });
+
+const unknownField = (name: string, path: string): Refusal =>
+  invalidInput(
+    `the worker's schema lacks the field ${path} in the input of ${name}; deploy a worker that has it, or leave it out`,
+  );
 
 const failedCall = (options: ErrorOptions = {}): Refusal =>
   new Refusal("the method has failed at each attempt; the worker's log has the cause", {

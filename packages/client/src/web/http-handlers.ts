@@ -9,8 +9,8 @@ import type { RequestBody } from './request-input.ts';
  * is the input as JSON, and the header `Idempotency-Key` is the call's id. Only the status 200 has
  * the output. All others have `{ error: { code, message, outcome, retry } }`.
  *
- * If middleware has read the body, the handler takes `request.body`. The handler answers each
- * request, and never rejects. Wrong options throw INVALID_ARGUMENT.
+ * If middleware has read the body, the handler takes `request.body`, and refuses numbers from 2^53
+ * in it. The handler answers each request, and never rejects. Wrong options throw INVALID_ARGUMENT.
  *
  * @example
  * ```ts

@@ -1,7 +1,9 @@
 /** Reads the input of a method from the body of a request. */
 import { Buffer } from 'node:buffer';
 import { invalidArgument } from '../contracts/arguments.ts';
-import { jsonText, writeValue } from '../typed/json-value.ts';
+import { describeIssues, jsonText, writeValue } from '../typed/json-value.ts';
+import { markLongNumbers, NUMBER_MARK, offersFor } from '../typed/long-numbers.ts';
+import { DEPTH_MAX } from '../typed/state/json-tree.ts';
 import { HttpFailure, invalidRequest, serverFault } from './http-failure.ts';
 
 type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
@@ -11,6 +13,8 @@ export type RequestBody =
   | { readonly type: 'bytes'; readonly chunks: Chunks }
   | { readonly type: 'parsed'; readonly value: unknown }
   | { readonly type: 'lost' };
+
+const MAY_BE_ROUNDED = "the server's JSON parser rounds numbers from 2^53; send the digits as a text";
 
 /** An empty body gives undefined. `announcedBytes` is NaN for a chunked body. */
 export async function readInput(
@@ -23,6 +27,9 @@ export async function readInput(
     case 'bytes':
       return parse(await collect(body.chunks, bytesMax));
     case 'parsed': {
+      const unsafe = unsafeInteger(body.value);
+      if (unsafe !== undefined)
+        throw invalidBody(describeIssues([{ path: unsafe, message: MAY_BE_ROUNDED }], 'the body'));
       const written = writeValue(body.value);
       if (written.issues !== undefined) throw notJson();
       requireWithin(Buffer.byteLength(written.value), bytesMax);
@@ -51,11 +58,36 @@ async function collect(chunks: Chunks, bytesMax: number): Promise<Buffer> {
 }
 
 function parse(bytes: Buffer): unknown {
+  if (bytes.length === 0) return undefined;
   try {
-    return bytes.length === 0 ? undefined : JSON.parse(jsonText(bytes));
+    const text = jsonText(bytes);
+    const value: unknown = JSON.parse(text);
+    const marked = markLongNumbers(text);
+    return marked === null ? value : JSON.parse(marked, (_key, part: unknown) => unmarked(part));
   } catch {
     throw notJson();
   }
+}
+
+/** A long integer becomes a bigint. A decimal that no double has becomes a text. */
+function unmarked(part: unknown): unknown {
+  if (typeof part !== 'string' || !part.startsWith(NUMBER_MARK)) return part;
+  const digits = part.slice(NUMBER_MARK.length);
+  const offers = offersFor(digits);
+  if (offers.some((offer) => typeof offer === 'bigint')) return BigInt(digits);
+  // The call refuses infinity, with its path.
+  return Number.isFinite(Number(digits)) ? offers.at(-1) : Number(digits);
+}
+
+/** The path of a number whose digits another parser may have lost. The call refuses deeper values. */
+function unsafeInteger(value: unknown, depth = 0): string[] | undefined {
+  if (typeof value === 'number') return Math.abs(value) > Number.MAX_SAFE_INTEGER ? [] : undefined;
+  if (typeof value !== 'object' || value === null || depth === DEPTH_MAX) return undefined;
+  for (const [key, part] of Object.entries(value)) {
+    const path = unsafeInteger(part, depth + 1);
+    if (path !== undefined) return [key, ...path];
+  }
+  return undefined;
 }
 
 function requireWithin(bytes: number, bytesMax: number): void {
@@ -63,4 +95,6 @@ function requireWithin(bytes: number, bytesMax: number): void {
     throw new HttpFailure(413, 'MESSAGE_TOO_LARGE', `the body has more than ${bytesMax} bytes`);
 }
 
-const notJson = (): HttpFailure => new HttpFailure(400, 'INVALID_INPUT', 'the body is not JSON in UTF-8');
+const invalidBody = (message: string): HttpFailure => new HttpFailure(400, 'INVALID_INPUT', message);
+
+const notJson = (): HttpFailure => invalidBody('the body is not JSON in UTF-8');

@@ -70,7 +70,7 @@ async function setUp(kind: Kind, options?: Options, before?: Middleware) {
     methods: {
       add: { input: z.int(), output: z.int() },
       note: { input: z.unknown() },
-      big: { output: z.int().transform(BigInt) },
+      big: { output: z.int().transform((one) => new Set([one])) },
       park: {},
       hidden: { internal: true },
     },
@@ -360,4 +360,16 @@ it.each<[string, Middleware]>([
   );
   expect(await post('/ann/add', '{"a":1}')).toEqual([200, { a: 1 }]);
   expect(await post('/ann/add', chunked('{"a":12}'))).toEqual(failure(413, 'MESSAGE_TOO_LARGE'));
+});
+
+it('refuses a long number that middleware has parsed, and takes one that it has buffered', async () => {
+  const body = '{"accounts":[1234567890123450001]}';
+  const echo = fake((input) => input);
+  const after = (read: Middleware) =>
+    serve('node', echo, {}, async (incoming) => Object.assign(incoming, { body: await read(incoming) }));
+  expect(await (await after(json)).post('/ann/add', body)).toEqual(
+    failure(400, 'INVALID_INPUT', { message: expect.stringContaining('accounts.0') }),
+  );
+  const answer = await (await after(buffer)).send('/ann/add', body);
+  expect(await answer.text()).toBe(`${body}\n`);
 });

@@ -1,0 +1,113 @@
+/**
+ * Finds the fields of an input that its schema drops. A sender names those of its own schema in a
+ * header. If a worker drops any other field, the sender's schema is newer than the worker's.
+ */
+import type { MessageContent } from '@seriatim/protocol';
+import type { StoredMessage } from '../contracts/record.ts';
+import { isInstance, type ParsedValue, parseValue, validateValue } from '../typed/json-value.ts';
+import type { StandardSchema } from '../typed/standard-schema.ts';
+import { andThen, type Eventually, orElse } from './eventually.ts';
+
+/** Such as `{ lines: { 0: { note: true } } }`. It is never empty. */
+export type Fields = { readonly [key: string]: Fields | true };
+
+/** The fields of one object that were read, each with those that were read inside it. */
+type Reads = Map<string, Reads>;
+
+/** The broker does not compare headers, so a repeat with an id can have another one. */
+const IGNORED_FIELDS_HEADER = 'seriatim-ignored-fields';
+
+/**
+ * `output` is what the schema has made of the input. If it lacks a field, the schema might have
+ * renamed that. So the schema runs again, and a field counts only if nothing reads it.
+ */
+export function droppedFields(
+  schema: StandardSchema,
+  input: ParsedValue,
+  output: unknown,
+): Eventually<Fields | undefined> {
+  const reads: Reads = new Map();
+  const validate = (value: unknown) => schema['~standard'].validate(watched(value, reads));
+  const find = (): Eventually<Fields | undefined> => {
+    if (hasAllFields(output, input.value)) return undefined;
+    return andThen(validateValue({ '~standard': { version: 1, validate } }, input), (result) => {
+      if (result.issues !== undefined) return undefined;
+      readAll(result.value);
+      return unreadFields(input.value, reads);
+    });
+  };
+  return orElse(find, () => undefined);
+}
+
+/** The headers of a message whose sender's schema drops these fields. */
+export const headersFor = (dropped: Fields | undefined): MessageContent['headers'] =>
+  dropped && [{ name: IGNORED_FIELDS_HEADER, value: JSON.stringify(dropped) }];
+
+/** The path of a field that the worker drops, although the sender has not named it. */
+export function missedField(dropped: Fields | undefined, { headers }: StoredMessage): string[] | undefined {
+  if (dropped === undefined) return undefined;
+  const header = parseValue(headers.find(({ name }) => name === IGNORED_FIELDS_HEADER)?.value ?? '');
+  return firstOutside(dropped, header.issues === undefined ? header.value.value : undefined);
+}
+
+/** The path of the first of `fields` that `ignored` does not cover. */
+export function firstOutside(fields: Fields | true, ignored?: unknown): string[] | undefined {
+  if (ignored === true) return undefined;
+  if (fields === true) return [];
+  for (const [key, inner] of Object.entries(fields)) {
+    const path = firstOutside(inner, isObject(ignored) ? ignored[key] : undefined);
+    if (path !== undefined) return [key, ...path];
+  }
+  return undefined;
+}
+
+function hasAllFields(output: unknown, input: unknown): boolean {
+  if (!isObject(input) || output === input) return true;
+  if (!isObject(output)) return false;
+  return Object.keys(input).every(
+    (key) => Object.hasOwn(output, key) && hasAllFields(output[key], input[key]),
+  );
+}
+
+/** A copy that notes each field that is read. */
+function watched(value: unknown, reads: Reads): unknown {
+  if (!isObject(value) || isInstance(value)) return value;
+  const copy = Array.isArray(value) ? [] : {};
+  for (const key of Object.keys(value)) {
+    let field: { readonly value: unknown } | undefined;
+    const get = (): unknown => {
+      const inner: Reads = reads.get(key) ?? new Map();
+      reads.set(key, inner);
+      field ??= { value: watched(value[key], inner) };
+      return field.value;
+    };
+    const set = (assigned: unknown): void => {
+      field = { value: assigned };
+    };
+    Object.defineProperty(copy, key, { get, set, enumerable: true, configurable: true });
+  }
+  return copy;
+}
+
+/** A schema such as `z.unknown()` passes an object on without reading it. */
+function readAll(output: unknown): void {
+  const parts = new Set([output]);
+  for (const part of parts) {
+    if (!isObject(part) || ArrayBuffer.isView(part)) continue;
+    const values = part instanceof Map || part instanceof Set ? part.values() : Object.values(part);
+    for (const value of values) parts.add(value);
+  }
+}
+
+function unreadFields(value: unknown, reads: Reads): Fields | undefined {
+  if (!isObject(value)) return undefined;
+  const entries = Object.keys(value).flatMap((key) => {
+    const inner = reads.get(key);
+    const unread = inner === undefined ? true : unreadFields(value[key], inner);
+    return unread === undefined ? [] : [[key, unread] as const];
+  });
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+}
+
+const isObject = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null;
