@@ -15,6 +15,7 @@ import com.fasterxml.jackson.databind.node.DoubleNode;
 import java.io.IOException;
 import java.math.BigDecimal;
 import java.math.BigInteger;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,19 @@ class JsonSerdeTest {
     assertTrue(refusal("{'item':'mug'}").contains("field cents"));
     assertTrue(refusal("{'item':5,'cents':14}").contains("field item"));
     assertEquals(14.0, read(Double.class, "14"));
+  }
+
+  @Test
+  void refusesInvalidUtf8AndNamesTheField() throws IOException {
+    Serde<Order> orders = JsonSerde.of(Order.class);
+    for (String bytes : List.of("\377", "\300\257", "\340\200\257", "\355\240\200", "\303")) {
+      byte[] json =
+          ("{\"item\":\"" + bytes + "\",\"cents\":1}").getBytes(StandardCharsets.ISO_8859_1);
+      String text = assertThrows(IOException.class, () -> orders.deserialize(json)).getMessage();
+      assertTrue(text.contains("field item"), text);
+    }
+    byte[] wide = "{\"item\":\"é\",\"cents\":1}".getBytes(StandardCharsets.UTF_16);
+    assertEquals(new Order("é", 1), orders.deserialize(wide));
   }
 
   @Test

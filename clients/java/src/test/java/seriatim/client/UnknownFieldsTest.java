@@ -1,6 +1,7 @@
 package seriatim.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.toSet;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -27,10 +28,12 @@ import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -443,6 +446,29 @@ class UnknownFieldsTest {
     for (int seed = 0; seed < 100; seed++) {
       Change change = change(new Random(seed), 3);
       assertEquals(change.expected, set(nodes, change.stored, change.next), "seed " + seed);
+    }
+  }
+
+  @Test
+  void storesRandomSetsThatAnotherLanguageHasOrdered() {
+    record Sets(Set<Line> lines, Set<Integer> numbers) {}
+    var sets = JsonSerde.of(Sets.class);
+    for (int seed = 0; seed < 40; seed++) {
+      var random = new Random(seed);
+      List<Integer> before = random.ints(8, 0, 40).distinct().boxed().toList();
+      List<Integer> after = random.ints(8, 0, 40).distinct().boxed().toList();
+      String lines =
+          before.stream()
+              .map(n -> "{'count':%d,'sku':'s%d'}".formatted(n % 3, n))
+              .toList()
+              .toString();
+      var next =
+          new Sets(
+              after.stream().map(n -> new Line("s" + n, n % 2)).collect(toSet()),
+              new HashSet<>(after));
+      String stored = set(sets, "{'numbers':" + before + ",'lines':" + lines + ",'x':2}", next);
+      assertTrue(stored.endsWith(",'x':2}"), "seed " + seed + ": " + stored);
+      assertEquals(next, Message.of(stored.replace("'", "\"")).decode(sets), "seed " + seed);
     }
   }
 

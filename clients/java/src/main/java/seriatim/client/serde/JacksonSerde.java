@@ -61,7 +61,7 @@ final class JacksonSerde<T> implements Serde<T>, StateSerde {
 
   @Override
   public T deserialize(byte[] bytes) throws IOException {
-    T value = read(bytes);
+    T value = read(isJson() ? StrictUtf8.marked(bytes) : bytes);
     // Go writes an empty slice or map as null.
     if (value == null && type.isContainerType()) {
       return reader.readValue(
