@@ -59,10 +59,7 @@ class AccountModel(BaseModel):
     lines: list[LineModel]
 
 
-TYPES: dict[str, tuple[Any, Any]] = {
-    "dataclasses": (Deposit, Account),
-    "pydantic": (DepositModel, AccountModel),
-}
+TYPES: dict[str, tuple[Any, Any]] = {"dataclasses": (Deposit, Account), "pydantic": (DepositModel, AccountModel)}
 DEPOSIT, ACCOUNT = TYPES[sys.argv[1]]
 
 

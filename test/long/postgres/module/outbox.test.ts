@@ -150,6 +150,20 @@ it('needs only rights on rows after a migration', async () => {
   expect(await values()).toEqual(['1']);
 });
 
+it('gives a schema the same 64-bit number as a typed send does', async () => {
+  const { broker, commit, relay, drained, values } = await newScene();
+  const orders = broker.cluster.topic('orders', { schema: z.object({ account: z.coerce.bigint() }) });
+  const [value, json] = [{ account: 1234567890123456789n }, '{"account":1234567890123456789}'];
+  await orders.producer().send({ group: 'a', value });
+  await commit(to('a', json));
+  relay();
+  await drained();
+  expect(await values()).toEqual([json, json]);
+  const read = [];
+  for await (const message of orders.read({ untilEnd: true })) read.push(message.value);
+  expect(read).toEqual([value, value]);
+});
+
 it("runs an entity's method from its envelope", async () => {
   const { broker, commit, relay, drained } = await newScene();
   const wallets = broker.cluster.entity('wallets', {
