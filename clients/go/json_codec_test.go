@@ -166,6 +166,7 @@ func TestJSONRefusesToWriteAValueThatWouldChange(t *testing.T) {
 	refusesToWrite(t, box[string]{"\xff"}, "the field v has invalid Unicode")
 	refusesToWrite(t, box[map[string]int]{map[string]int{"\xff": 1}}, "the field v.* has invalid Unicode")
 	refusesToWrite(t, box[float64]{math.NaN()}, "the field v is not a finite number")
+	refusesToWrite(t, box[any]{[]any{1.5, map[string]any{"a": "\xff"}}}, "the field v[].* has invalid Unicode")
 	refusesToWrite(t, loop, "the field v is nested too deeply")
 }
 

@@ -5,11 +5,14 @@ import (
 	"encoding/json"
 	"math"
 	"reflect"
+	"slices"
 	"unicode/utf8"
 )
 
 // encoding/json reads 10,000 levels, and each can have an interface and a pointer.
 const jsonDepthMax = 30_000
+
+const plainDepthMax = 8
 
 // checkWritten fails if a part of the value would not come back from its JSON.
 func checkWritten(v reflect.Value, s *shape, path valuePath, depth int) error {
@@ -21,6 +24,9 @@ func checkWritten(v reflect.Value, s *shape, path valuePath, depth int) error {
 			return nil
 		}
 		if v.Kind() == reflect.Interface {
+			if isPlain(v.Interface(), plainDepthMax) {
+				return nil
+			}
 			s = jsonTypeOf(v.Elem().Type()).shape
 		}
 		return checkWritten(v.Elem(), s, path, depth+1)
@@ -64,6 +70,28 @@ func checkWritten(v reflect.Value, s *shape, path valuePath, depth int) error {
 		}
 	}
 	return nil
+}
+
+// isPlain tells, without the cost of reflection, whether a value is as encoding/json decodes it.
+func isPlain(value any, depthLeft int) bool {
+	switch value := value.(type) {
+	case nil, bool:
+		return true
+	case float64:
+		return !math.IsNaN(value) && !math.IsInf(value, 0)
+	case string:
+		return utf8.ValidString(value)
+	case []any:
+		return depthLeft > 0 && !slices.ContainsFunc(value, func(part any) bool { return !isPlain(part, depthLeft-1) })
+	case map[string]any:
+		for key, part := range value {
+			if depthLeft == 0 || !utf8.ValidString(key) || !isPlain(part, depthLeft-1) {
+				return false
+			}
+		}
+		return true
+	}
+	return false
 }
 
 // checkMarshaler is for a value with its own MarshalJSON or MarshalText.

@@ -1,6 +1,7 @@
 package seriatim
 
 import (
+	"bytes"
 	"cmp"
 	"maps"
 	"slices"
@@ -20,7 +21,8 @@ type storedForm struct {
 	present, omitted int // How many more such structs the new state has than the old one.
 }
 
-func (t *jsonType) formsOf(stored []byte) storedForms {
+// formsOf fails if no single spelling of a name would keep all stored ones.
+func (t *jsonType) formsOf(stored []byte) (_ storedForms, err error) {
 	w, forms := newWalk(stored), storedForms{}
 	here := func() *storedForm {
 		key := w.path.String()
@@ -45,7 +47,18 @@ func (t *jsonType) formsOf(stored []byte) storedForms {
 		}
 	}
 	w.value(t.shape, false)
-	return forms
+	if len(forms) == 0 {
+		return nil, nil
+	}
+	w.at, w.end = 0, nil
+	w.name = func(name []byte, f *structField, _ bool) {
+		form := forms[w.path.String()]
+		if f != nil && form != nil && form.name != nil && !bytes.Equal(unquoted(name), unquoted(form.name)) {
+			err = cmp.Or(err, w.path.problem("is stored under names that differ in case; replace the state"))
+		}
+	}
+	w.value(t.shape, false)
+	return forms, err
 }
 
 // apply spells two states that Go has written. It fails if a struct has vanished between them.

@@ -90,7 +90,8 @@ func (r *stateReading[S]) merge(ctx context.Context, calls *mergeCalls, state []
 	}
 	read, err := r.read, r.err
 	if own, isJSON := r.codec.(jsonCodec[S]); isJSON && err == nil {
-		if forms := own.formsOf(r.stored); len(forms) > 0 {
+		var forms storedForms
+		if forms, err = own.formsOf(r.stored); err == nil && forms != nil {
 			read, state, err = forms.apply(own.shape, read, state)
 		}
 	}

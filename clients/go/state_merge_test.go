@@ -284,6 +284,7 @@ func lossesFail(n node) {
 	keeps(n, `{"spare":{"limit":1}}`, func(a *account) { a.Spare.Limit-- }, `{}`)
 	keeps(n, `[{"spare":{"limit":1,"x":1}}]`, func(a *[]account) { *a = append(*a, account{}) },
 		`[{"spare":{"limit":1,"x":1}},{}]`)
+	fails[[]card](n, `[{"limit":1},{"LIMIT":2}]`, nil, "the field [].limit is stored under names")
 	fails(n, `{}`, func(s *struct{ V fmt.Stringer }) { s.V = time.May }, "the field V is an interface")
 	fails(n, `{}`, func(m *map[string]any) { (*m)["id"] = 1<<53 + 1 }, "the field * has a number")
 	fails[struct{ V float64 }](n, `{"V":9007199254740993}`, nil, "the field V has a number")
