@@ -76,7 +76,7 @@ describe.each([
 
   it('a refused replace changes nothing', async () => {
     const { state } = await twoSteps(z.object({ n }), { n: 1, x: 7 }, (step) => {
-      expect(() => step.replace({ n: 1n })).toThrow("can't be written");
+      expect(() => step.replace({ n: Number.NaN })).toThrow("can't be written");
       step.set({ n: 2 });
     });
     expect(state).toBe('{"n":2,"x":7}');

@@ -134,6 +134,11 @@ describe.each([
       );
     });
 
+    it('keeps a stored number that a new state could not have', async () => {
+      const stored = '{"n":1,"at":1760000000123456800}';
+      expect(await text(z.object({ n, at: n }), stored, count)).toBe(stored.replace('1', '2'));
+    });
+
     it('keeps its value beside a field that the schema computes from it', async () => {
       const schema = z.object({ n, price: Cents }).transform((one) => ({ ...one, total: one.n * one.price }));
       const once = await stateAfter(schema, { n: 1, price: 5 }, count);

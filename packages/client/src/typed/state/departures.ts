@@ -28,7 +28,8 @@ const KINDS_MAX = 32;
 export class Departures {
   readonly #origins: Origins;
   readonly #successors: ReadonlyMap<JsonTree, JsonTree>;
-  readonly #records: JsonTree[];
+  readonly #root: JsonTree;
+  #records: JsonTree[] | undefined;
   readonly #departed: JsonTree[];
   readonly #byId: Map<string, number[]>;
   readonly #byContent: Map<string, number[]>;
@@ -41,18 +42,23 @@ export class Departures {
   /** `successors` has the new part for each read one, and grows. */
   constructor(
     root: JsonTree,
+    intact: ReadonlySet<JsonTree | undefined>,
     origins: Origins,
     objects: SameObjects,
     successors: ReadonlyMap<JsonTree, JsonTree>,
   ) {
     this.#origins = origins;
     this.#successors = successors;
-    this.#records = containersOf(root);
-    const hiding = this.#records.filter((read) => origins.hiddenIn(read) && !objects.isGiven(read));
-    this.#departed = hiding.filter((read) => read !== root && !successors.has(read));
+    this.#root = root;
+    const open = (read: JsonTree): JsonTree[] =>
+      read.shape === 'leaf' || intact.has(read) || !origins.differs(read)
+        ? []
+        : [read, ...[...origins.open(read).values()].flatMap(open)];
+    const hiding = open(root).filter((read) => read !== root && !objects.isGiven(read));
+    this.#departed = hiding.filter((read) => !successors.has(read) && origins.hiddenIn(read));
     this.#byId = placesBy(this.#departed, idOf);
     this.#byContent = placesBy(this.#departed, contentOf);
-    const inner = hiding.filter((read) => read.shape === 'object' && read !== root);
+    const inner = hiding.filter(({ shape }) => shape === 'object');
     const kinds = new Map(inner.map((read) => [`${[...read.parts.keys()]}`, read]));
     this.#kinds = [...kinds.values()].slice(0, KINDS_MAX);
     for (const read of inner) {
@@ -94,15 +100,11 @@ export class Departures {
   /** After all matches. A stranger with the name or number of a lost record might be a copy of it. */
   checkStranger({ now, newIn, isInNewRecord }: Arrival): void {
     if (isInNewRecord || this.#departed.length === 0) return;
+    this.#records ??= containersOf(this.#root);
     this.#values ??= uniqueValuesOf(this.#records);
     for (const [name, { text }] of now.parts) {
       const read = this.#records[this.#values.get(valueKey(name, text))?.at ?? -1];
-      if (
-        read === undefined ||
-        read === this.#records[0] ||
-        this.#successors.has(read) ||
-        hasOtherId(read, now)
-      )
+      if (read === undefined || read === this.#root || this.#successors.has(read) || hasOtherId(read, now))
         continue;
       // The keys of a map tell its entries apart.
       const isOtherEntry = newIn?.shape === 'object' && this.#placeOf(read).parent === newIn;
@@ -113,7 +115,9 @@ export class Departures {
   /** Not for the root. */
   #placeOf(read: JsonTree): Place {
     this.#places ??= new Map(
-      this.#records.flatMap((parent) => Array.from(parent.parts, ([key, part]) => [part, { parent, key }])),
+      containersOf(this.#root).flatMap((parent) =>
+        Array.from(parent.parts, ([key, part]) => [part, { parent, key }]),
+      ),
     );
     return this.#places.get(read) as Place;
   }

@@ -1,6 +1,7 @@
+import { type Conversion, conversionOf } from './conversion.ts';
 import { isSame, type JsonTree } from './json-tree.ts';
 import { Matches } from './matches.ts';
-import { type Conversion, conversionOf, Origins, type Reading } from './origins.ts';
+import { Origins, type Reading } from './origins.ts';
 
 /**
  * Something stored that the new state can keep: a field that the type does not write, or the stored
@@ -24,12 +25,15 @@ export class Draft {
   #keeps: (piece: Piece) => boolean = () => true;
   #isVerbatim = false;
 
-  /** Without `keepsValues`, the step means each value that it gives. See {@link Matches} for errors. */
-  constructor(readings: readonly Reading[], now: JsonTree, keepsValues: boolean) {
+  /**
+   * Without `keepsValues`, the step means each value that it gives. With `isQuick`, the unknown
+   * fields of all unchanged parts are one piece. See {@link Matches} for errors.
+   */
+  constructor(readings: readonly Reading[], now: JsonTree, keepsValues: boolean, isQuick: boolean) {
     this.#now = now;
     this.#keepsValues = keepsValues;
     this.#origins = new Origins(readings);
-    this.#matches = new Matches(this.#origins, readings, now);
+    this.#matches = new Matches(this.#origins, readings, now, isQuick);
   }
 
   /** The pieces that the calls of {@link write} have met. */
@@ -39,8 +43,7 @@ export class Draft {
 
   /** The path of a stored field that is at stake. */
   get hiddenPath(): string {
-    const read = this.#matches.readOf(this.#now);
-    return (read && this.#origins.hiddenIn(read)?.path) ?? '';
+    return this.#origins.hiddenPath(this.#matches.readOf(this.#now)) ?? '';
   }
 
   /**
@@ -57,10 +60,11 @@ export class Draft {
   #write(now: JsonTree, record: JsonTree | undefined, name: string, unread?: JsonTree): string | undefined {
     const read = this.#matches.readOf(now);
     const stored = read === undefined ? unread : this.#origins.storedOf(read);
+    if (this.#matches.isIntact(read) && this.#has('field', undefined, null)) return stored?.json;
     const isWhole =
       this.#isVerbatim || now.shape === 'leaf' || now.isCollection || now.shape !== stored?.shape;
     if (isWhole && stored !== undefined && this.#isUntouched(now, read)) {
-      if (now.shape === 'leaf' && stored.text === now.text) return now.json;
+      if (now.shape === 'leaf' && stored.text === now.text) return now.json ?? stored.json;
       if (this.#has(conversionOf(stored, now), record, name, kindOf(stored) !== kindOf(now)))
         return stored.json;
     }
@@ -81,13 +85,11 @@ export class Draft {
       const json = this.#write(part, record, key, read?.parts.has(key) ? undefined : stored?.parts.get(key));
       return json && `${JSON.stringify(key)}:${json}`;
     });
-    let linked: Set<JsonTree | undefined> | undefined;
     for (const [key, part] of stored?.parts ?? []) {
       const isRemoved = now.omitted?.has(key) && !read?.omitted?.has(key);
       if (read?.parts.has(key) || now.parts.has(key) || isRemoved) continue;
       // The keys of a map that the type spells anew are one piece, however many they are.
-      linked ??= this.#storedPartsOf(read);
-      if (this.#has('field', record, linked.has(part) ? null : key))
+      if (this.#has('field', record, read && this.#origins.open(read).has(part) ? null : key))
         texts.push(`${JSON.stringify(key)}:${part.json}`);
     }
     return texts;
@@ -110,17 +112,13 @@ export class Draft {
     // The type has sorted or filtered the list.
     if (this.#isUntouched(now, read) && this.#has('value', record, `${name}[]`)) {
       const byStored = new Map(
-        parts.map((part, at) => [this.#storedOf(this.#matches.readOf(part)), texts[at]]),
+        parts.map((part, at) => [this.#origins.storedOf(this.#matches.readOf(part)), texts[at]]),
       );
       return elements.map((part) => byStored.get(part) ?? part.json);
     }
     const shown = new Set(linked);
     const hidden = elements.filter((part) => !shown.has(part)).map(({ json }) => json);
     return hidden.length > 0 && this.#has('field', record, `${name}[]`) ? [...texts, ...hidden] : texts;
-  }
-
-  #storedOf(read: JsonTree | undefined): JsonTree | undefined {
-    return read && this.#origins.storedOf(read);
   }
 
   #storedPartsOf(read: JsonTree | undefined): Set<JsonTree | undefined> {

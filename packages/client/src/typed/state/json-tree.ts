@@ -29,6 +29,31 @@ export const parseTree = (json: string, depth = 0): JsonTree => new ParsedJson(j
 export const isSame = (a: JsonTree, b: JsonTree): boolean =>
   (a.json !== undefined && a.json === b.json) || contentOf(a) === contentOf(b);
 
+/** True if `read` is the text of `stored` without some fields. It takes neither of them apart. */
+export function isStoredWithout({ json: read }: JsonTree, { json: stored }: JsonTree): boolean {
+  if (read === undefined || stored === undefined) return false;
+  let at = 0;
+  let storedAt = 0;
+  while (at < read.length) {
+    const char = read[at];
+    if (char === '"') {
+      const end = endOfText(read, at) + 1;
+      const isSameText = stored.startsWith(read.slice(at, end), storedAt);
+      if (isSameText) storedAt += end - at;
+      if (isSameText) at = end;
+      else if (read[end] === ':' && stored[storedAt] === '"') storedAt = endOfField(stored, storedAt) + 1;
+      else return false;
+      // The stored object has ended without this field.
+      if (!isSameText && stored[storedAt - 1] !== ',') return false;
+    } else if (char === stored[storedAt]) {
+      at++;
+      storedAt++;
+    } else if (char === '}' && stored[storedAt] === ',') storedAt = endOfField(stored, storedAt + 1);
+    else return false;
+  }
+  return storedAt === stored.length;
+}
+
 /** A text that is the same for equal values. */
 export function contentOf(tree: JsonTree): string {
   if (tree.shape === 'leaf') return tree.text;
@@ -47,8 +72,10 @@ export function containersOf(tree: JsonTree, found: JsonTree[] = []): JsonTree[]
 }
 
 /** The JSON of an object's field `id`, unless that is empty. */
-export function idOf({ shape, parts }: JsonTree): string | undefined {
-  const text = shape === 'object' ? parts.get('id')?.text : undefined;
+export function idOf(tree: JsonTree): string | undefined {
+  // A look at the text costs less than finding its parts.
+  const mayHaveId = tree.shape === 'object' && (tree.source !== undefined || tree.json?.includes('"id"'));
+  const text = mayHaveId ? tree.parts.get('id')?.text : undefined;
   return text === '' || text === 'null' || text === '""' ? undefined : text;
 }
 
@@ -113,12 +140,22 @@ class ParsedJson implements JsonTree {
 function endOfValue(json: string, start: number): number {
   for (let at = start, depth = 0; at < json.length; at++) {
     const char = json[at];
-    if (char === '"') {
-      for (at++; at < json.length && json[at] !== '"'; at++) if (json[at] === '\\') at++;
-    } else if (char === '{' || char === '[') depth++;
+    if (char === '"') at = endOfText(json, at);
+    else if (char === '{' || char === '[') depth++;
     else if (char === '}' || char === ']') {
       if (depth-- === 0) return at;
     } else if (depth === 0 && (char === ',' || char === ':')) return at;
   }
   return json.length;
+}
+
+const endOfField = (json: string, start: number): number => endOfValue(json, endOfValue(json, start) + 1);
+
+/** The index of the quote that ends the text at `start`. */
+function endOfText(json: string, start: number): number {
+  const end = json.indexOf('"', start + 1);
+  if (json[end - 1] !== '\\') return end;
+  let at = start + 1;
+  while (json[at] !== '"') at += json[at] === '\\' ? 2 : 1;
+  return at;
 }

@@ -1,5 +1,5 @@
 import { type Arrival, Departures } from './departures.ts';
-import { hasOtherId, idOf, isSame, type JsonTree } from './json-tree.ts';
+import { hasOtherId, idOf, isSame, isStoredWithout, type JsonTree } from './json-tree.ts';
 import { matchElements } from './list-matches.ts';
 import type { Origins, Reading } from './origins.ts';
 import { SameObjects } from './same-objects.ts';
@@ -17,18 +17,26 @@ export class Matches {
   /** The other way round. */
   readonly #successors = new Map<JsonTree, JsonTree>();
   readonly #opened = new Set<JsonTree>();
+  readonly #isQuick: boolean;
+  /** Read parts that the step has not changed, and that lack only stored fields. */
+  readonly #intact = new Set<JsonTree | undefined>();
   readonly #objects: SameObjects;
   readonly #arrivals: Arrival[] = [];
   /** False: only the root differs from what is stored, so no record needs to be followed. */
   readonly #followsRecords: boolean;
 
-  /** The last reading is the one that `now` follows. A handler can still use objects of the others. */
-  constructor(origins: Origins, readings: readonly Reading[], now: JsonTree) {
+  /**
+   * The last reading is the one that `now` follows. A handler can still use objects of the others.
+   * With `isQuick`, it does not look into intact parts.
+   */
+  constructor(origins: Origins, readings: readonly Reading[], now: JsonTree, isQuick: boolean) {
     this.#origins = origins;
+    this.#isQuick = isQuick;
     this.#root = (readings.at(-1) as Reading).read;
     this.#objects = new SameObjects(readings, now);
     const isWrapped = this.#objects.isGiven(this.#root) && now.source !== this.#root.source;
-    this.#followsRecords = isWrapped || origins.differing.some((read) => read !== this.#root);
+    const inner = [...origins.open(this.#root).values()].filter(({ shape }) => shape !== 'leaf');
+    this.#followsRecords = isWrapped || readings.length > 1 || inner.some((read) => origins.differs(read));
     // A group has only one state, so another `id` does not make it a new record.
     this.#match(now, this.#objects.readOf(now) ?? this.#root);
     if (this.#arrivals.length > 0 && this.#followsRecords) this.#findMoved();
@@ -36,6 +44,11 @@ export class Matches {
 
   readOf(now: JsonTree): JsonTree | undefined {
     return this.#matches.get(now);
+  }
+
+  /** True if the stored part can take the place of this read one. */
+  isIntact(read: JsonTree | undefined): boolean {
+    return this.#intact.has(read);
   }
 
   /** False if none of its parts has a match. */
@@ -47,14 +60,22 @@ export class Matches {
     this.#matches.set(now, read);
     this.#successors.set(read, now);
     if (now.shape === 'leaf') return;
-    const isAsStored = (this.#origins.storedOf(read) ?? read).json === read.json;
+    const differs = this.#origins.differs(read);
     // An equal text can have other objects in it.
-    const mayHaveChanged = now.json !== read.json || now.source !== undefined;
-    if (!isAsStored || (this.#followsRecords && mayHaveChanged)) this.#open(now, read);
+    const isUnchanged = now.json === read.json && now.source === undefined;
+    if (
+      differs &&
+      isUnchanged &&
+      this.#isQuick &&
+      isStoredWithout(read, this.#origins.storedOf(read) as JsonTree)
+    )
+      this.#intact.add(read);
+    else if (differs || (this.#followsRecords && !isUnchanged)) this.#open(now, read);
   }
 
   #open(now: JsonTree, read: JsonTree): void {
     this.#opened.add(now);
+    this.#origins.open(read);
     if (now.shape === 'object' && read.shape === 'object') this.#matchFields(now, read);
     else if (now.shape === 'array' && read.shape === 'array') this.#matchElements(now, read);
     else for (const part of now.parts.values()) this.#arrive({ now: part });
@@ -94,7 +115,13 @@ export class Matches {
 
   /** Looks for the records that have left their places among those that have arrived at new ones. */
   #findMoved(): void {
-    const departures = new Departures(this.#root, this.#origins, this.#objects, this.#successors);
+    const departures = new Departures(
+      this.#root,
+      this.#intact,
+      this.#origins,
+      this.#objects,
+      this.#successors,
+    );
     const strangers: Arrival[] = [];
     // A match can add further arrivals.
     for (const arrival of this.#arrivals) {

@@ -44,17 +44,17 @@ export function* mergeState(
   now: JsonTree,
   keepsValues = true,
 ): Merge<string | undefined> {
-  const draft = new Draft(readings, now, keepsValues);
-  const whole = draft.write(() => true);
-  const { pieces } = draft;
-  if (pieces.length === 0) return now.json;
+  const quick = new Draft(readings, now, keepsValues, true);
+  const whole = quick.write(() => true);
+  if (quick.pieces.length === 0) return now.json ?? whole;
   if (whole === undefined) return undefined;
-
   // The stored version 1 and the stored amount in euros read well together, but the step has given
   // version 2. So each converted value is tried without the others.
-  const values = pieces.filter(({ type }) => type === 'value' || type === 'number');
-  if (values.length === 0 && (yield { json: whole, isLast: true }) === 0) return whole;
+  if (!quick.pieces.some(isValue) && (yield { json: whole, isLast: true }) === 0) return whole;
 
+  const draft = new Draft(readings, now, keepsValues, false);
+  draft.write(() => true);
+  const { pieces } = draft;
   const choice = new Choice(draft);
   // If the schema does not accept its own output, the step can only pass that back unchanged.
   const retyped = pieces.filter(({ isRetyped }) => isRetyped);
@@ -63,15 +63,17 @@ export function* mergeState(
       if (json !== undefined && (yield { json, isLast: true }) === 0) return json;
     throw refusal(draft, 'it does not read the new state as the step gave it');
   }
-  const open = values.filter((value) => !choice.has(value));
+  const open = pieces.filter((piece) => isValue(piece) && !choice.has(piece));
   for (const group of open.length > SINGLE_VALUES_MAX ? [open] : open.map((value) => [value]))
     yield* choice.tryAdding(group, false);
   yield* choice.addHarmless(
-    pieces.filter(({ type }) => type === 'field' || type === 'spelling'),
+    pieces.filter((piece) => !isValue(piece)),
     true,
   );
   return choice.json;
 }
+
+const isValue = ({ type }: Piece): boolean => type === 'value' || type === 'number';
 
 /** The pieces that have proved harmless. */
 class Choice {

@@ -1,4 +1,5 @@
 import { isDate } from 'node:util/types';
+import { mayBeRounded } from '../long-numbers.ts';
 import { DEPTH_MAX } from './json-tree.ts';
 
 /** All numbers but short whole ones. It can also match inside a string, which only costs time. */
@@ -9,7 +10,8 @@ const UNUSUAL_NUMBER = /(?:^|[:,[\s])(-0|-?(?:\d{16}|\d+[.eE])[\d.eE+-]*)(?=[\s,
  * It is much cheaper than a merge, which a step needs only after `no`.
  */
 export function showsStored(output: unknown, json: string): 'exactly' | 'with more' | 'no' {
-  for (const [, number] of json.matchAll(UNUSUAL_NUMBER)) if (`${Number(number)}` !== number) return 'no';
+  for (const [, number] of json.matchAll(UNUSUAL_NUMBER))
+    if (`${Number(number)}` !== number || mayBeRounded(Number(number))) return 'no';
   let hasMore = false;
   const shows = (read: unknown, stored: unknown, depthLeft: number): boolean => {
     if (typeof stored !== 'object' || stored === null) {

@@ -30,7 +30,8 @@ class Walk {
       if (isPlain(value)) return this.#container(value, value);
     }
     const json = writeValue(value);
-    if (json.issues !== undefined) return opaque();
+    // A number that might be rounded can stay as it is stored.
+    if (json.issues !== undefined) return opaque(typeof value === 'number' ? `${value}` : undefined);
     const tree = parseTree(json.value, depth);
     return tree.shape === 'leaf' ? tree : Object.assign(tree, { source: value as object });
   }
@@ -63,11 +64,11 @@ class Walk {
   }
 }
 
-/** A value that can't be written or compared. So it never counts as unchanged. */
-const opaque = (): JsonTree => ({
+/** A value that can't be written. Without a text, it never counts as unchanged. */
+const opaque = (text = `?${opaqueValues++}`): JsonTree => ({
   shape: 'leaf',
   json: undefined,
-  text: `?${opaqueValues++}`,
+  text,
   parts: NO_PARTS,
 });
 
