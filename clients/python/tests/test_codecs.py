@@ -135,3 +135,9 @@ def test_an_error_of_pydantic_quotes_no_value(kind):
     with pytest.raises(ValueError, match="userId") as caught:
         codec_for(kind).decode(b'{"userId":"secret"}')
     assert "secret" not in f"{caught.value} {caught.value.__context__}"
+
+
+def test_an_error_of_pydantics_serializer_quotes_no_value():
+    with pytest.raises(ValueError, match="Expected `int`") as caught:
+        codec_for(Model).encode(Model.model_construct(when=NOW, userId="secret"))
+    assert "secret" not in str(caught.value)

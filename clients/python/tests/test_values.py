@@ -268,7 +268,7 @@ def test_does_not_replace_an_unreadable_renamed_field_by_its_default():
         (float, b"1234567890.123456789012", "Box.v has more digits"),
         (float, b"1e400", "Box.v has more digits"),
         (float, b"1e-400", "Box.v has more digits"),
-        (float, b"1234567890123456789", "Box.v has more digits"),
+        (float, b"9007199254740993", "Box.v has more digits"),
         (float, b'"1234567890123456789"', "Box.v has more digits"),
         (Any, b'{"a":[0.5,-0.1234567890123456789012]}', "Box.v.a[1] has more digits"),
         (set[float], b"[3.5,0.1000000000000000000001,1.5]", "Box.v[1] has more digits"),

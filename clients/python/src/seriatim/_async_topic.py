@@ -127,7 +127,9 @@ class AsyncTopic(Generic[V]):
         self, name: str, *, state: object = None, reply: object = None, keep_unknown_fields: bool = False
     ) -> AsyncSubscription[V, Any, Any]:
         """Names a subscription. `Topic.subscription` describes the keywords."""
-        return AsyncSubscription(self._blocking.subscription(name, state=state, reply=reply))
+        return AsyncSubscription(
+            self._blocking.subscription(name, state=state, reply=reply, keep_unknown_fields=keep_unknown_fields)
+        )
 
 
 def _future() -> LoopFuture:

@@ -9,7 +9,7 @@ from ._errors import BadTypeError, InvalidArgumentError, SeriatimError
 from ._json.annotated_shapes import shape_of
 from ._json.changes import check_leaves, check_unchanged, compares_all_fields, is_equal
 from ._json.exact import compact, read_exactly, write_exactly
-from ._json.models import has_part, is_pydantic_model, is_verbatim, validated
+from ._json.models import has_part, is_pydantic_model, is_verbatim, validated, without_values
 from ._json.parsers import parser_of
 from ._json.plain import plain_of
 from ._json.pydantic_shapes import shape_of_schema
@@ -192,9 +192,9 @@ class PydanticCodec(TypedJson[V]):
     def _write(self, value: V) -> bytes:
         try:
             data = self._adapter.serializer.to_json(value, by_alias=True, round_trip=True, warnings="error")
-        except ValueError:
+        except ValueError as error:
             check_leaves(self._type_name, value)
-            raise
+            raise ValueError(f"{self._type_name}: {without_values(str(error))}") from None
         may_hide_nan = self._may_have_floats and b"null" in data
         if self._is_verbatim and not may_hide_nan and self._comes_back(value, data):
             return data

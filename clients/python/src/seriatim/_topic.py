@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from concurrent.futures import Future
 from typing import Any, Generic, TypedDict, TypeVar, Unpack, overload
 
-from ._arguments import OMITTED, list_of, name_of
+from ._arguments import OMITTED, flag_of, list_of, name_of
 from ._client import Client
 from ._codecs import Codec, codec_for, encoded
 from ._declaration import Declaration, declaration_of
@@ -206,6 +206,7 @@ class Topic(Generic[V]):
         `keep_unknown_fields` is deprecated and has no effect: a step always keeps such fields.
         """
         name_of(name, "name", "INVALID_SUBSCRIPTION")
+        flag_of(keep_unknown_fields, "keep_unknown_fields")
         codecs = Codecs(self.codec, codec_for(state), codec_for(reply))
         has_steps = state is not None or reply is not None
         return Subscription(self._client, self._producer, self.name, name, codecs, has_steps)

@@ -120,5 +120,7 @@ def _error_of(name: str, change: _Change) -> Exception:
         return TypeError(f"{place} would be lost; declare it, and use keys that are texts or of the declared type")
     if value is _ABSENT or type(value) is type(read) or read is None:
         return ValueError(f"{place} would be read as another value; check its validators, serializers and `exclude`")
+    if attributes_of(value) is None and attributes_of(read) is not None:
+        return TypeError(f"{place}: expected {type(read).__name__}, not {type(value).__name__}")
     remedy = "declare its type, and give each class of a union a field with its own Literal"
     return TypeError(f"{place}: a {type(value).__name__} would be read as {type(read).__name__}; {remedy}")

@@ -34,6 +34,11 @@ def is_verbatim(schema: Mapping[str, Any]) -> bool:
     return kinds <= _VERBATIM_KINDS and "'allow'" not in text and not _CONVERTING_OPTION.search(text)
 
 
+def without_values(text: str) -> str:
+    """An error of Pydantic's serializer quotes the value that does not fit."""
+    return re.sub(r"input_value=.*, (?=input_type=)| with value `.*`", "", text)
+
+
 def validated(validate: Callable[[Any], Any], data: Any) -> Any:
     """Calls Pydantic. Its errors quote the input, so only their places and kinds remain."""
     try:
