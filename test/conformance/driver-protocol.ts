@@ -3,6 +3,7 @@
  * that a command does not name, because the scenarios test the client's defaults.
  */
 import { z } from 'zod';
+import type { RiskName } from './values/risks.ts';
 import type { ValueName } from './values/values.ts';
 
 /**
@@ -177,32 +178,46 @@ export type AdminQuestion =
 /**
  * `writeValue` sends the driver's literal through a typed topic. `readValue` reads the group's one
  * message in the same way, and compares it with the literal. A decimal must have the same scale,
- * and a time the same offset. An unset list or map equals an empty one.
+ * and a time the same offset. An unset list or map equals an empty one. A value that the client
+ * refuses is the error INVALID_MESSAGE or DECODE.
  */
 export interface NamedValue {
   readonly op: 'writeValue' | 'readValue';
   readonly topic: string;
   readonly group: string;
-  readonly name: ValueName;
+  readonly name: ValueName | RiskName;
+}
+
+/** The message of a {@link Deposit}. */
+export interface Payment {
+  readonly cents: number;
+  readonly by: string;
+  readonly reversesNotes: boolean;
 }
 
 /**
- * Runs a typed worker for one step, and stops it gracefully. The message is `{ cents, by }`. The
- * step adds `cents` to those of the state, adds 1 to the limit of the card `main`, and removes the
- * card `by`.
+ * Runs a typed worker for one {@link Payment}, and stops it gracefully, even if the step fails.
  *
- * - The older state is `{ cents, owner: { name }, cards: map from text to { limit } }`.
- * - The newer one also has `owner.email`, an optional `label` in each card, `frozen` (boolean),
- *   `ledger` (int64), `rate` (decimal), `opened` (time with offset) and `visitors` (list of text).
- *   Its step also appends `by` to `visitors`.
+ * - The older state is `{ cents, owner: { name }, cards, lines, notes }`. `cards` is a map from text
+ *   to `{ count }`, `lines` a list of `{ id, count }`, and `notes` a list of `{ text, count }`.
+ * - The newer one also has `owner.email`, `frozen` (boolean), `ledger` (int64), `rate` (decimal),
+ *   `opened` (time with offset), and an optional text `label` in each card, line and note.
+ *
+ * The step adds `cents` to those of the state. An entry's name is its key, `id` or `text`. In each of
+ * the three collections, the step:
+ *
+ * 1. adds 1 to the count of `main`, and removes the entry `by`;
+ * 2. appends an entry whose name is `by` with a `+` after it, and whose count is `cents`. The newer
+ *    worker gives it the label `by`.
+ *
+ * Then it reverses `lines`, and with `reversesNotes` also `notes`.
  */
 export interface Deposit extends Place {
   readonly op: 'deposit';
   readonly shape: 'older' | 'newer';
-  readonly keepUnknownFields: boolean;
 }
 
-/** These come one at a time. Use a new codec for each, so that no warning counts as a repeat. */
+/** These come one at a time. */
 export type ValueQuestion = (NamedValue | Deposit) & {
   /** Only for Python's driver: declare the types as models, and not as dataclasses. */
   readonly variant?: 'pydantic';
@@ -268,8 +283,6 @@ export const ANSWER = z.discriminatedUnion('ok', [
     /** `readValue`. `shown` is any text that shows people what the client has read. */
     equal: flag,
     shown: z.string().nullish(),
-    /** `writeValue`, `readValue` and `deposit`: what the client has warned of meanwhile. */
-    warnings: z.array(z.string()).nullish(),
     /** `work` with `fast`. */
     handled: z
       .array(z.object({ group: z.string(), value: z.string(), sequence: count, attempt: count }))

@@ -4,8 +4,9 @@ import { Cluster } from 'seriatim';
 import type { Read } from './driver-protocol.ts';
 import { serveDriver, write } from './serve-driver.ts';
 import { administer } from './typescript-driver/admin.ts';
+import { deposit } from './typescript-driver/deposit.ts';
 import { send, sendJson } from './typescript-driver/sends.ts';
-import { useTypedValues } from './typescript-driver/typed-values.ts';
+import { readValue, writeValue } from './typescript-driver/typed-values.ts';
 import { startWorker, type Worker } from './typescript-driver/worker.ts';
 
 async function read(cluster: Cluster, command: Read, id: number): Promise<undefined> {
@@ -41,12 +42,11 @@ async function read(cluster: Cluster, command: Read, id: number): Promise<undefi
 
 await serveDriver(
   ({ endpoints, token, tokenFile, caFile, sendTimeoutMs = 30_000, producerName, bufferBytes }) => {
-    const clusterOptions = {
+    const cluster = new Cluster({
       endpoints,
       token: tokenFile === undefined ? token : () => readFile(tokenFile, 'utf8'),
       tls: caFile === undefined ? undefined : { authorityFile: caFile },
-    };
-    const cluster = new Cluster(clusterOptions);
+    });
     const producer = cluster.producer({
       timeout: sendTimeoutMs,
       ...(producerName !== undefined && { producerName }),
@@ -93,9 +93,11 @@ await serveDriver(
             worker = startWorker(cluster, command, stopping.signal);
             return worker.ended;
           case 'writeValue':
+            return writeValue(cluster, command);
           case 'readValue':
+            return readValue(cluster, command);
           case 'deposit':
-            return useTypedValues(clusterOptions, command);
+            return deposit(cluster, command);
           case 'status':
             return worker?.consumer.status;
           default:

@@ -7,9 +7,10 @@ import { buildDriver as go } from '../../conformance/drivers/go.ts';
 import { buildDriver as java } from '../../conformance/drivers/java.ts';
 import { buildDriver as typescript } from '../../conformance/drivers/typescript.ts';
 import { Driver } from '../../conformance/runner/driver.ts';
-import { stepWithoutOption, takeTurns, turnsOf } from '../../conformance/values/account.ts';
+import { reorderWithoutIds, takeTurns, turnsOf } from '../../conformance/values/account.ts';
 import { exchangeValues } from '../../conformance/values/exchange.ts';
-import type { Party } from '../../conformance/values/party.ts';
+import { type Party, partyOf } from '../../conformance/values/party.ts';
+import { RISKS, type RiskName } from '../../conformance/values/risks.ts';
 import { VALUES } from '../../conformance/values/values.ts';
 import { ProcessCluster } from '../../support/process-cluster.ts';
 import { developmentPython, PYTHON_CLIENT } from '../../support/python-package.ts';
@@ -19,16 +20,41 @@ const python = async (): Promise<string[]> => [developmentPython(), '-B', join(P
 const DRIVERS = { typescript, go, python, java, pydantic: python };
 const ANSWER_WAIT = { timeout: 60_000, interval: 2 };
 
-/** Only TypeScript warns, and only of a JSON number that a `number` can't hold. */
-const WARNED = [
-  ...['int64-id', 'int64-negative'].flatMap((name) => [
-    `typescript writes ${name}`,
-    ...['spelling 1', 'go', 'python', 'pydantic', 'java'].map(
-      (writer) => `typescript reads ${name} of ${writer}`,
-    ),
-  ]),
-  ...['spelling 2', 'go', 'java'].map((writer) => `typescript reads decimal-long of ${writer}`),
+type Client = keyof typeof DRIVERS;
+
+/** Who refuses a risk. Each of the `readers` refuses the message of each writer and spelling in `of`. */
+interface Refusal {
+  readonly risk: RiskName;
+  readonly writers?: readonly Client[];
+  readonly readers?: readonly Client[];
+  readonly of?: readonly (Client | `spelling ${number}`)[];
+}
+
+const ALL = Object.keys(DRIVERS) as Client[];
+const PYTHONS = ['python', 'pydantic'] as const;
+const SPELLINGS = ['spelling 1', 'spelling 2'] as const;
+
+/** All other writes succeed, and all other reads are equal. That includes each risk's `remedy`. */
+const REFUSALS: readonly Refusal[] = [
+  { risk: 'int64-as-float', readers: ['typescript', 'go', 'pydantic', 'java'], of: [...ALL, ...SPELLINGS] },
+  // A dataclass keeps an integer as an `int`, so only the text fails.
+  { risk: 'int64-as-float', readers: ['python'], of: ['spelling 2'] },
+  { risk: 'int64-as-untyped', readers: ['go'], of: [...ALL, 'spelling 1'] },
+  { risk: 'decimal-as-float', readers: ALL, of: [...ALL, ...SPELLINGS] },
+  { risk: 'micros-as-instant', readers: ['typescript'], of: [...ALL, 'spelling 1'] },
+  { risk: 'nanos-as-instant', readers: ['typescript', ...PYTHONS], of: [...ALL, 'spelling 1'] },
+  { risk: 'null-as-instant', readers: ['typescript', ...PYTHONS], of: [...ALL, ...SPELLINGS] },
+  { risk: 'float-like-an-id', writers: ['typescript'] },
+  { risk: 'float-nan', writers: ALL },
+  { risk: 'text-broken', writers: ['go', ...PYTHONS] },
+  { risk: 'text-broken', readers: ['go', 'pydantic'], of: ['typescript', 'java', 'spelling 1'] },
+  { risk: 'secret', writers: ['typescript', 'go', 'pydantic'] },
+  { risk: 'secret', readers: ['go'], of: ['python', 'java', 'spelling 1'] },
 ];
+const FAILURES = REFUSALS.flatMap(({ risk, writers = [], readers = [], of = [] }) => [
+  ...writers.map((writer) => `${writer} writes ${risk}`),
+  ...readers.flatMap((reader) => of.map((writer) => `${reader} reads ${risk} of ${writer}`)),
+]);
 
 let nodes: ProcessCluster;
 let cluster: Cluster;
@@ -50,10 +76,8 @@ beforeAll(async () => {
     const driver = new Driver(await build(), { PYTHONPATH: join(PYTHON_CLIENT, 'src') });
     drivers.push(driver);
     expect(await ask(driver, { op: 'connect', endpoints })).toMatchObject({ ok: true });
-    parties.push({
-      name,
-      ask: (question) => ask(driver, { ...question, ...(name === 'pydantic' && { variant: name }) }),
-    });
+    const variant = name === 'pydantic' && ({ variant: name } as const);
+    parties.push(partyOf(name, driver, (question) => ask(driver, { ...question, ...variant })));
   }
 }, INSTALL_MILLISECONDS_MAX);
 
@@ -63,37 +87,26 @@ afterAll(() => {
   return nodes?.destroy();
 });
 
-it('each client reads each value that each client writes: equal, or with a known warning', async () => {
-  const { writes, reads, equalReads, warned, faults } = await exchangeValues(cluster, 'values', parties);
+it('each client reads each value that each client writes: equal, or a known failure with the field', async () => {
+  const { writes, reads, equalReads, failures, faults } = await exchangeValues(cluster, 'values', parties);
 
   console.log(
-    `${Object.keys(VALUES).length} values, ${writes} writes, ${reads} reads: ${equalReads} equal, ${warned.length} warnings, ${faults.length} faults`,
+    `${Object.keys(VALUES).length} values and ${Object.keys(RISKS).length} risks, ${writes} writes, ${reads} reads: ${equalReads} equal, ${failures.size} failures, ${faults.length} faults`,
   );
   expect(faults).toEqual([]);
-  expect(warned.sort()).toEqual(WARNED.sort());
+  expect([...failures].filter(([action]) => !FAILURES.includes(action))).toEqual([]);
+  expect(FAILURES.filter((action) => !failures.has(action))).toEqual([]);
 });
 
 it('older and newer workers of all languages take turns on one account, and keep each field', async () => {
-  const turns = turnsOf(parties);
-
-  const warnings = await takeTurns(cluster, 'accounts', turns);
-
-  const warned = turns
-    .filter((_, at) => warnings[at]?.length)
-    .map(({ party, shape }) => `${shape} ${party.name}`);
-  console.log(
-    `${turns.length} turns of ${2 * parties.length} workers: no field lost or changed, ${warned.length} warned`,
-  );
-  // This handler sees the 64-bit id rounded, although the state keeps it.
-  expect([...new Set(warned)], warnings.flat().join('\n')).toEqual(['newer typescript']);
+  await expect(takeTurns(cluster, 'accounts', turnsOf(parties))).resolves.toBeUndefined();
 });
 
-it('without keepUnknownFields, a worker that loses a field names the option, and no data', async () => {
-  for (const party of parties.filter(({ name }) => name !== 'typescript')) {
-    const { hasLostField, warnings } = await stepWithoutOption(cluster, party.name, party);
+it('a step that reorders and changes records without ids fails with the path, and stores nothing', async () => {
+  const failures = await Promise.all(parties.map((party) => reorderWithoutIds(cluster, party.name, party)));
 
-    expect(hasLostField, party.name).toBe(true);
-    expect(warnings.join('\n'), party.name).toMatch(/keep_?unknown_?fields/i);
-    expect(warnings.join('\n'), party.name).not.toMatch(/ann@example|card-0|cards\W+main/);
+  for (const failure of failures) {
+    expect(failure).toContain('give such records a field "id"');
+    expect(failure).not.toMatch(/Zoë|ann@example/);
   }
 });

@@ -42,6 +42,8 @@ export class Driver {
   /** How many lines the process has written to stderr. */
   logLines = 0;
   onHandlerEvent: (event: Extract<DriverEvent, { task: number }>) => void = () => {};
+  /** Gets each write to stderr. */
+  onLog: (text: string) => void = () => {};
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #calls: Call[] = [];
 
@@ -53,6 +55,7 @@ export class Driver {
     this.#child.stderr.setEncoding('utf8').on('data', (text: string) => {
       this.log = (this.log + text).slice(-LOG_CHARACTERS_MAX);
       this.logLines += text.split('\n').length - 1;
+      this.onLog(text);
     });
     createInterface({ input: this.#child.stdout }).on('line', (line) => this.#read(line));
     this.#child.on('error', (error) => {

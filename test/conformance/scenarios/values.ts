@@ -1,34 +1,30 @@
 import type { PlainScenario } from '../runner/scenario.ts';
 import { expectEqual, type Trial } from '../runner/trial.ts';
-import { stepWithoutOption, takeTurns, turnsOf } from '../values/account.ts';
+import { reorderWithoutIds, takeTurns, turnsOf } from '../values/account.ts';
 import { exchangeValues } from '../values/exchange.ts';
-import type { Party } from '../values/party.ts';
+import { type Party, partyOf } from '../values/party.ts';
 
 export const VALUE_SCENARIOS: readonly PlainScenario[] = [
   { name: 'values/ordinary', play: ordinary },
   { name: 'values/kept-fields', play: keptFields },
-  { name: 'values/lost-fields', play: lostFields },
+  { name: 'values/unclear-merge', play: unclearMerge },
 ];
 
-async function partyOf(trial: Trial): Promise<Party> {
-  const driver = await trial.driver();
-  return { name: 'the client', ask: (question) => trial.answer(question.op, driver.ask(question)) };
+/** The client is new, so it logs nothing that an earlier scenario has caused. */
+async function partyIn(trial: Trial): Promise<Party> {
+  const driver = await trial.client({});
+  return partyOf('the client', driver, (question) => trial.answer(question.op, driver.ask(question)));
 }
 
 async function ordinary(trial: Trial): Promise<void> {
-  const { faults } = await exchangeValues(trial.cluster, trial.topic, [await partyOf(trial)]);
+  const { faults } = await exchangeValues(trial.cluster, trial.topic, [await partyIn(trial)]);
   expectEqual('the list of faults', faults, []);
 }
 
 async function keptFields(trial: Trial): Promise<void> {
-  await takeTurns(trial.cluster, trial.topic, turnsOf([await partyOf(trial)]));
+  await takeTurns(trial.cluster, trial.topic, turnsOf([await partyIn(trial)]));
 }
 
-async function lostFields(trial: Trial): Promise<void> {
-  const { hasLostField, warnings } = await stepWithoutOption(
-    trial.cluster,
-    trial.topic,
-    await partyOf(trial),
-  );
-  if (hasLostField && warnings.length === 0) throw new Error('a step has lost a field without a warning');
+async function unclearMerge(trial: Trial): Promise<void> {
+  await reorderWithoutIds(trial.cluster, trial.topic, await partyIn(trial));
 }

@@ -1,16 +1,15 @@
 /** Workers with an older and a newer type of the state take turns on one account. */
-import { deepStrictEqual } from 'node:assert';
+import { deepStrictEqual, match } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '@seriatim/client';
-import type { Deposit } from '../driver-protocol.ts';
-import { expectOk } from '../runner/trial.ts';
+import type { Deposit, Payment } from '../driver-protocol.ts';
+import { expectEqual, expectOk } from '../runner/trial.ts';
+import { type Account, afterPayment, exactly, jsonOf, openAccount } from './account-state.ts';
 import type { Party } from './party.ts';
-import { valueWarnings } from './warnings.ts';
 
 const SUBSCRIPTION = 'ledger';
 const GROUP = 'ann';
 const DEPOSIT_CENTS = 100;
-const RATE = '0.123456789012345678900';
 const POLL_MILLISECONDS = 25;
 const POLLS_MAX = 1_200;
 
@@ -28,110 +27,89 @@ export const turnsOf = (parties: readonly Party[]): Turn[] => [
   ...parties.map((party): Turn => ({ party, shape: 'newer' })),
 ];
 
-/** Throws at the first turn that loses or changes a field. Gives the warnings of each turn. */
-export async function takeTurns(
-  cluster: Cluster,
-  topic: string,
-  turns: readonly Turn[],
-): Promise<string[][]> {
-  await openAccount(cluster, topic, stateAfter(0, turns));
-  const warnings: string[][] = [];
+/** Throws at the first turn that fails, warns, or loses or changes a field. */
+export async function takeTurns(cluster: Cluster, topic: string, turns: readonly Turn[]): Promise<void> {
+  const payerOf = (turn: number): string => `payer-${turn}`;
+  let account = openAccount(turns.map((_, at) => payerOf(at)));
+  await store(cluster, topic, account);
   for (const [at, turn] of turns.entries()) {
-    const step = await deposit(cluster, topic, turn, cardOf(at), true);
-    try {
-      deepStrictEqual(exactly(step.state), exactly(stateAfter(at + 1, turns)));
-    } catch (error) {
-      throw new Error(`the ${turn.shape} worker of ${turn.party.name} has stored a wrong state: ${error}`);
-    }
-    warnings.push(step.warnings);
+    const payment = { cents: DEPOSIT_CENTS + at, by: payerOf(at), reversesNotes: false };
+    await send(cluster, topic, payment);
+    account = afterPayment(account, turn.shape, payment);
+    await expectStep(cluster, topic, turn, account);
+    expectEqual('the list of warnings', turn.party.takeWarnings(), []);
   }
-  return warnings;
 }
 
-/** One step of the older worker without `keepUnknownFields`. */
-export async function stepWithoutOption(
-  cluster: Cluster,
-  topic: string,
-  party: Party,
-): Promise<{ readonly hasLostField: boolean; readonly warnings: readonly string[] }> {
-  const turn: Turn = { party, shape: 'older' };
-  await openAccount(cluster, topic, stateAfter(0, [turn]));
-  const { state, warnings } = await deposit(cluster, topic, turn, cardOf(0), false);
-  return { hasLostField: !('frozen' in JSON.parse(state)), warnings };
+/**
+ * The older worker reorders and changes a list without ids. Its step must fail with the path, and
+ * leave the state as it is. The newer worker then handles the same message. Gives the failure.
+ */
+export async function reorderWithoutIds(cluster: Cluster, topic: string, party: Party): Promise<string> {
+  const account = openAccount(['first', 'second', 'third']);
+  const payment = { cents: DEPOSIT_CENTS, by: 'first', reversesNotes: true };
+  await store(cluster, topic, account);
+  await send(cluster, topic, payment);
+
+  const { state, failure } = await runStep(cluster, topic, { party, shape: 'older' });
+  expectEqual(`the state after the unclear step of ${party.name}`, state, jsonOf(account));
+  match(failure ?? '', /\bnotes\b\S*\blabel\b/);
+
+  await cluster.admin.groups.resolve(topic, SUBSCRIPTION, GROUP, { type: 'retry' });
+  await expectStep(cluster, topic, { party, shape: 'newer' }, afterPayment(account, 'newer', payment));
+  return failure ?? '';
 }
 
-/** The key of `cards` that a turn removes. */
-const cardOf = (turn: number): string => `card-${turn}`;
-
-/** Neither type declares `taxId`, `audit` and `closed`. */
-function stateAfter(steps: number, turns: readonly Turn[]): string {
-  const cards = {
-    main: { limit: steps, label: 'Zoë' },
-    ...Object.fromEntries(turns.map((_, at) => [cardOf(at), { limit: at, label: 'spare' }]).slice(steps)),
-  };
-  const visitors = turns.slice(0, steps).flatMap(({ shape }, at) => (shape === 'newer' ? cardOf(at) : []));
-  return `{
-    "cents": ${steps * DEPOSIT_CENTS},
-    "owner": { "name": "Ann", "email": "ann@example.com", "taxId": 9007199254740993 },
-    "cards": ${JSON.stringify(cards)},
-    "frozen": true,
-    "ledger": 1234567890123456789,
-    "rate": ${RATE},
-    "opened": "2026-03-01T12:00:00.123456+05:30",
-    "visitors": ${JSON.stringify(visitors)},
-    "audit": { "fee": 1234567890.123456789012, "checks": [{ "id": 18446744073709551615 }, [], {}] },
-    "closed": null
-  }`;
-}
-
-/** Parses JSON, and keeps the digits of each number. The declared decimal may also be a text. */
-function exactly(json: string): unknown {
-  const keepDigits = (token: string): string => (token.startsWith('"') ? token : `{"digits":"${token}"}`);
-  return JSON.parse(json.replace(`"${RATE}"`, RATE).replace(/"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g, keepDigits));
-}
-
-async function openAccount(cluster: Cluster, topic: string, state: string): Promise<void> {
+/** The first failure parks the group. */
+async function store(cluster: Cluster, topic: string, account: Account): Promise<void> {
   await cluster.admin.topics.create({ name: topic, partitions: 1 });
-  await cluster.admin.subscriptions.create({ topic, name: SUBSCRIPTION, steps: true });
+  await cluster.admin.subscriptions.create({ topic, name: SUBSCRIPTION, steps: true, maxDeliveries: 1 });
   const [consumer, producer] = [
     cluster.consumer({ topic, subscription: SUBSCRIPTION, steps: true }),
     cluster.producer(),
   ];
   const running = consumer.run((_message, step) => {
-    step.set(state);
+    step.set(jsonOf(account));
     step.reply('open');
   });
   const opening = producer.call(topic, SUBSCRIPTION, { group: GROUP, value: 'open' });
   await Promise.all([running, opening.finally(() => Promise.all([consumer.close(), producer.close()]))]);
 }
 
-async function deposit(
+async function send(cluster: Cluster, topic: string, payment: Payment): Promise<void> {
+  await using producer = cluster.producer();
+  await producer.send(topic, { group: GROUP, value: JSON.stringify(payment) });
+}
+
+const workerOf = ({ party, shape }: Turn): string => `the ${shape} worker of ${party.name}`;
+
+async function expectStep(cluster: Cluster, topic: string, turn: Turn, expected: Account): Promise<void> {
+  const { state, failure } = await runStep(cluster, topic, turn);
+  if (failure !== undefined) throw new Error(`${workerOf(turn)} has failed: ${failure}`);
+  try {
+    deepStrictEqual(exactly(state), exactly(jsonOf(expected)));
+  } catch (error) {
+    throw new Error(`${workerOf(turn)} has stored a wrong state: ${error}`);
+  }
+}
+
+async function runStep(
   cluster: Cluster,
   topic: string,
-  { party, shape }: Turn,
-  by: string,
-  keepUnknownFields: boolean,
-): Promise<{ readonly state: string; readonly warnings: string[] }> {
+  turn: Turn,
+): Promise<{ readonly state: string; readonly failure?: string }> {
   const stored = async (): Promise<string> =>
     `${await cluster.admin.subscriptions.state(topic, SUBSCRIPTION, GROUP)}`;
   const before = await stored();
-  const producer = cluster.producer();
-  const value = JSON.stringify({ cents: DEPOSIT_CENTS, by });
-  await producer.send(topic, { group: GROUP, value }).finally(() => producer.close());
-  const worker = `the ${shape} worker of ${party.name}`;
-  const answer = await party.ask({
-    op: 'deposit',
-    topic,
-    subscription: SUBSCRIPTION,
-    shape,
-    keepUnknownFields,
-  });
-  expectOk(worker, answer);
+  const { party, shape } = turn;
+  expectOk(workerOf(turn), await party.ask({ op: 'deposit', topic, subscription: SUBSCRIPTION, shape }));
   // A worker can end before its last step is committed.
   for (let polls = 0; polls < POLLS_MAX; polls++) {
+    const { state: status, why } = await cluster.admin.groups.get(topic, SUBSCRIPTION, GROUP);
     const state = await stored();
-    if (state !== before) return { state, warnings: valueWarnings(answer.warnings) };
+    if (status === 'parked') return { state, failure: why };
+    if (state !== before) return { state };
     await sleep(POLL_MILLISECONDS);
   }
-  throw new Error(`${worker} has not committed its step`);
+  throw new Error(`${workerOf(turn)} has neither committed nor failed its step`);
 }

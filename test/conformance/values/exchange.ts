@@ -1,27 +1,33 @@
 import type { Cluster } from '@seriatim/client';
+import type { Answer } from '../driver-protocol.ts';
 import type { Party } from './party.ts';
-import { BEYOND_FLOAT64, VALUES, type ValueName } from './values.ts';
-import { valueWarnings } from './warnings.ts';
+import { RISKS, type Risk, type RiskName, SECRET } from './risks.ts';
+import { FIELD, VALUES, type ValueName } from './values.ts';
 
 /** What has happened to the values. Each text names a value, its writer and its reader. */
 export interface Exchange {
   writes: number;
   reads: number;
   equalReads: number;
-  /** The writes and reads that have warned. */
-  readonly warned: string[];
-  /** Refusals, silent changes, and warnings about values that every language can hold. */
+  /** The writes and reads of risks that have failed with the field's name, and their errors. */
+  readonly failures: Map<string, string>;
+  /** Changed values, warnings, and all other failures. */
   readonly faults: string[];
 }
 
-/** The only message of its group. The group's name says who has written which value. */
+type Name = ValueName | RiskName;
+
+/** The only message of its group. */
 interface Written {
-  readonly group: string;
-  readonly name: ValueName;
-  readonly hasWarned: boolean;
+  readonly name: Name;
+  readonly writer: string;
 }
 
-const NAMES = Object.keys(VALUES) as ValueName[];
+const SAMPLES: Readonly<Record<Name, Partial<Risk>>> = { ...VALUES, ...RISKS };
+const NAMES = Object.keys(SAMPLES) as Name[];
+const REFUSAL_CODES = ['INVALID_MESSAGE', 'DECODE'];
+
+const groupOf = ({ name, writer }: Written): string => `${name} of ${writer}`;
 
 /** Each party writes each value. Then each reads all of that, and each spelling of each value. */
 export async function exchangeValues(
@@ -30,46 +36,41 @@ export async function exchangeValues(
   parties: readonly Party[],
 ): Promise<Exchange> {
   await cluster.admin.topics.create({ name: topic, partitions: 1 });
-  const exchange: Exchange = { writes: 0, reads: 0, equalReads: 0, warned: [], faults: [] };
+  const exchange: Exchange = { writes: 0, reads: 0, equalReads: 0, failures: new Map(), faults: [] };
   const written = await Promise.all([
     writeSpellings(cluster, topic),
     ...parties.map((party) => write(party, topic, exchange)),
   ]);
   await Promise.all(parties.map((party) => read(party, topic, written.flat(), exchange)));
+
+  const accepted = new Set(written.flat().map(groupOf));
+  for await (const { group } of cluster.reader().read({ topic, untilEnd: true }))
+    if (!accepted.has(group)) exchange.faults.push(`${group} is stored, although its send has failed`);
+  exchange.faults.push(...parties.flatMap((party) => party.takeWarnings()));
   return exchange;
 }
 
 async function writeSpellings(cluster: Cluster, topic: string): Promise<Written[]> {
-  const messages = NAMES.flatMap((name) =>
-    VALUES[name].spellings.map((json, at) => ({
-      name,
-      group: `${name} of spelling ${at + 1}`,
-      value: json === '' ? '{}' : `{"v":${json}}`,
-    })),
+  const written = NAMES.flatMap((name) =>
+    (SAMPLES[name].spellings ?? []).map((json, at) => ({ name, writer: `spelling ${at + 1}`, json })),
   );
-  const producer = cluster.producer();
-  await producer
-    .send(
-      topic,
-      messages.map(({ group, value }) => ({ group, value })),
-    )
-    .finally(() => producer.close());
-  return messages.map(({ group, name }) => ({ group, name, hasWarned: false }));
+  const messages = written.map((one) => ({
+    group: groupOf(one),
+    value: one.json === '' ? '{}' : `{"${FIELD}":${one.json}}`,
+  }));
+  await using producer = cluster.producer();
+  await producer.send(topic, messages);
+  return written;
 }
 
 async function write(party: Party, topic: string, exchange: Exchange): Promise<Written[]> {
   const written: Written[] = [];
-  for (const name of NAMES) {
-    const [group, action] = [`${name} of ${party.name}`, `${party.name} writes ${name}`];
-    const answer = await party.ask({ op: 'writeValue', topic, group, name });
+  for (const name of NAMES.filter((one) => SAMPLES[one].spellings !== undefined)) {
+    const message = { name, writer: party.name };
+    const answer = await party.ask({ op: 'writeValue', topic, group: groupOf(message), name });
     exchange.writes++;
-    if (answer.ok)
-      written.push({
-        group,
-        name,
-        hasWarned: noteWarnings(exchange, action, name, valueWarnings(answer.warnings)),
-      });
-    else exchange.faults.push(`${action}, and fails: ${answer.message}`);
+    if (answer.ok) written.push(message);
+    else noteFailure(exchange, `${party.name} writes ${name}`, name, answer);
   }
   return written;
 }
@@ -80,30 +81,29 @@ async function read(
   written: readonly Written[],
   exchange: Exchange,
 ): Promise<void> {
-  for (const { group, name, hasWarned: writerHasWarned } of written) {
-    const action = `${party.name} reads ${group}`;
-    const answer = await party.ask({ op: 'readValue', topic, group, name });
-    exchange.reads++;
-    if (!answer.ok) {
-      exchange.faults.push(`${action}, and fails: ${answer.message}`);
-      continue;
+  for (const name of NAMES) {
+    const { spellings, remedy } = SAMPLES[name];
+    const source = spellings === undefined ? remedy : name;
+    for (const message of written.filter((one) => one.name === source)) {
+      const action = `${party.name} reads ${name} of ${message.writer}`;
+      const answer = await party.ask({ op: 'readValue', topic, group: groupOf(message), name });
+      exchange.reads++;
+      if (!answer.ok) noteFailure(exchange, action, name, answer);
+      else if (answer.equal) exchange.equalReads++;
+      else exchange.faults.push(`${action} as ${answer.shown}`);
     }
-    const hasWarned = noteWarnings(exchange, action, name, valueWarnings(answer.warnings));
-    if (answer.equal) exchange.equalReads++;
-    else if (!hasWarned && !writerHasWarned)
-      exchange.faults.push(`${action} as ${answer.shown}, without a warning`);
   }
 }
 
-/** Gives true if there is a warning. */
-function noteWarnings(
-  exchange: Exchange,
+function noteFailure(
+  { failures, faults }: Exchange,
   action: string,
-  name: ValueName,
-  warnings: readonly string[],
-): boolean {
-  if (warnings.length === 0) return false;
-  exchange.warned.push(action);
-  if (!BEYOND_FLOAT64.includes(name)) exchange.faults.push(`${action}, and warns: ${warnings.join('; ')}`);
-  return true;
+  name: Name,
+  { code, message }: Extract<Answer, { ok: false }>,
+): void {
+  const error = `${code}: ${message}`;
+  if (!(name in RISKS) || !REFUSAL_CODES.includes(code)) faults.push(`${action}, and fails with ${error}`);
+  else if (!message.includes(FIELD)) faults.push(`${action}, and its error names no field: ${error}`);
+  else if (message.includes(SECRET)) faults.push(`${action}, and its error has the secret: ${error}`);
+  else failures.set(action, message);
 }

@@ -1,12 +1,15 @@
 /**
  * Ordinary values that every client must write and read. A driver has each one as a literal of its
- * language's natural type. A message is an object with the value in its one declared field, `v`.
+ * language's natural type. A message is an object with the value in its one declared field.
  */
 
+/** The name of that field. */
+export const FIELD = 'cargo';
+
 export interface Value {
-  /** The declared type of `v`. */
+  /** The declared type of the field. */
   readonly type: string;
-  /** The ways to write `v` as JSON. An empty text stands for a message without `v`. */
+  /** The ways to write the value as JSON. An empty text stands for a message without the field. */
   readonly spellings: readonly string[];
 }
 
@@ -21,24 +24,32 @@ export const VALUES = {
   'text-escapes': value('text', String.raw`"a\"b\\c\n\t<&>"`),
   'text-of-digits': value('text', '"007"'),
   'text-like-a-time': value('text', '"2026-03-01T12:00:00+02:00"'),
+  'text-secret': value('text', '"hunter2"'),
   false: value('boolean', 'false'),
   zero: value('int32', '0'),
   'int32-lowest': value('int32', '-2147483648'),
   'int64-safe': value('int64', '9007199254740991'),
-  'int64-id': value('int64', '1234567890123456789'),
+  'int64-id': value('int64', '1234567890123456789', '"1234567890123456789"'),
   'int64-negative': value('int64', '-9007199254740993'),
+  'int64-highest': value('int64', '9223372036854775807', '"9223372036854775807"'),
   'float-sum': value('float64', '0.30000000000000004'),
   'float-whole': value('float64', '3', '3.0'),
   'float-small': value('float64', '1e-7', '1e-07', '1.0E-7'),
   'float-large': value('float64', '1e+21', '1e21', '1.0E21'),
+  // C's `%.17g` and Java 17 print more digits than a float needs.
+  'float-tenth': value('float64', '0.1', '0.10000000000000001'),
+  'float-huge': value('float64', '2e23', '1.9999999999999998E23'),
   'decimal-price': value('decimal', '"19.99"', '19.99'),
   'decimal-zeros': value('decimal', '"-100.50"', '-100.50'),
   'decimal-long': value('decimal', '"1234567890.123456789012"', '1234567890.123456789012'),
   'time-utc': value('instant', '"2026-03-01T10:00:00Z"', '"2026-03-01T10:00:00+00:00"'),
   'time-millis': value('instant', '"2026-03-01T10:00:00.123Z"'),
   'time-micros': value('time with offset', '"2026-03-01T10:00:00.123456Z"'),
+  'time-nanos': value('time with nanoseconds, or text', '"2026-03-01T10:00:00.123456789Z"'),
   'time-offset': value('time with offset', '"2026-03-01T12:00:00+05:30"'),
+  'time-null': value('optional instant', 'null', ''),
   date: value('date', '"2024-02-29"'),
+  'date-null': value('optional date', 'null', ''),
   uuid: value('UUID', '"123e4567-e89b-42d3-a456-426614174000"'),
   enum: value('enum of OPEN and PAID', '"PAID"'),
   'optional-absent': value('optional text', '', 'null'),
@@ -61,6 +72,3 @@ export const VALUES = {
 } as const;
 
 export type ValueName = keyof typeof VALUES;
-
-/** A 64-bit float can't hold these. Only for them may a client warn instead of being exact. */
-export const BEYOND_FLOAT64: readonly ValueName[] = ['int64-id', 'int64-negative', 'decimal-long'];

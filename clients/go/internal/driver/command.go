@@ -51,8 +51,7 @@ type command struct {
 	Wrapped, Replaces            bool
 
 	// Values.
-	Name, Shape       string
-	KeepUnknownFields bool
+	Name, Shape string
 
 	// Reading.
 	From, Position string

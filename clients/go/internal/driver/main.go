@@ -8,7 +8,6 @@ import (
 	"errors"
 	"io"
 	"log"
-	"log/slog"
 	"os"
 	"sync"
 	"time"
@@ -83,7 +82,7 @@ func (d *driver) start(c command) {
 	}
 }
 
-func open(c command, logger *slog.Logger) (*seriatim.Client, error) {
+func open(c command) (*seriatim.Client, error) {
 	var options []seriatim.ClientOption
 	if c.CAFile != "" {
 		options = append(options, seriatim.WithTLSFiles(seriatim.TLSFiles{CAFile: c.CAFile}))
@@ -94,13 +93,13 @@ func open(c command, logger *slog.Logger) (*seriatim.Client, error) {
 			return string(token), err
 		}))
 	}
-	return seriatim.Open(seriatim.Config{Endpoints: c.Endpoints, Token: c.Token, Logger: logger}, options...)
+	return seriatim.Open(seriatim.Config{Endpoints: c.Endpoints, Token: c.Token}, options...)
 }
 
 func (d *driver) connect(c command) error {
 	var err error
 	d.settings = c
-	d.client, err = open(c, slog.Default())
+	d.client, err = open(c)
 	if err != nil {
 		return err
 	}

@@ -65,8 +65,7 @@ record Command(
     long sequence,
     boolean replaces,
     String name,
-    String shape,
-    boolean keepUnknownFields) {
+    String shape) {
   Command {
     headers = Objects.requireNonNullElse(headers, Map.of());
     timers = Objects.requireNonNullElse(timers, List.of());

@@ -8,7 +8,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -18,7 +17,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
-import seriatim.client.LoggedWarnings;
 import seriatim.client.LostSendsException;
 import seriatim.client.Producer;
 import seriatim.client.SeriatimClient;
@@ -101,27 +99,15 @@ public final class Driver {
       case "work" -> work(command);
       case "status" -> CompletableFuture.completedFuture(describe(worker.status()));
       case "read" -> blocking(() -> Queries.read(client, command));
-      case "writeValue" ->
-          withWarnings(() -> Sample.named(command.name()).write(producer, command));
-      case "readValue" -> withWarnings(() -> Sample.named(command.name()).read(client, command));
-      case "deposit" -> withWarnings(() -> Deposits.handleOne(client, command));
+      case "writeValue" -> blocking(() -> Sample.named(command.name()).write(producer, command));
+      case "readValue" -> blocking(() -> Sample.named(command.name()).read(client, command));
+      case "deposit" -> blocking(() -> Deposits.handleOne(client, command));
       default -> blocking(() -> Queries.admin(client.admin(), command));
     };
   }
 
   private CompletableFuture<Map<String, ?>> blocking(Supplier<Map<String, ?>> call) {
     return CompletableFuture.supplyAsync(call, blockingCalls);
-  }
-
-  private CompletableFuture<Map<String, ?>> withWarnings(Supplier<Map<String, ?>> call) {
-    return blocking(
-        () -> {
-          try (var warnings = new LoggedWarnings()) {
-            var fields = new HashMap<String, Object>(call.get());
-            fields.put("warnings", warnings.texts());
-            return fields;
-          }
-        });
   }
 
   private CompletableFuture<Map<String, ?>> connect(Command command) {

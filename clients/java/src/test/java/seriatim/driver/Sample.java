@@ -23,9 +23,12 @@ import seriatim.client.Topic;
 import seriatim.client.serde.JsonSerde;
 import seriatim.client.serde.Serde;
 
-/** A value of test/conformance/values/values.ts, with the serde of its declared type. */
+/** A value or a risk of test/conformance/values, with the serde of its declared type. */
 record Sample(Object literal, Serde<Box<?>> serde) {
-  record Box<T>(T v) {}
+  record Box<T>(T cargo) {}
+
+  /** Equals a value of any type that prints exactly these digits. */
+  record Digits(String text) {}
 
   record Item(String sku, int count) {}
 
@@ -54,24 +57,31 @@ record Sample(Object literal, Serde<Box<?>> serde) {
       case "text-escapes" -> of("a\"b\\c\n\t<&>");
       case "text-of-digits" -> of("007");
       case "text-like-a-time" -> of("2026-03-01T12:00:00+02:00");
+      case "text-secret", "secret" -> of("hunter2");
       case "false" -> of(false);
       case "zero" -> of(0);
       case "int32-lowest" -> of(Integer.MIN_VALUE);
       case "int64-safe" -> of(9007199254740991L);
       case "int64-id" -> of(1234567890123456789L);
       case "int64-negative" -> of(-9007199254740993L);
+      case "int64-highest" -> of(Long.MAX_VALUE);
       case "float-sum" -> of(0.1 + 0.2);
       case "float-whole" -> of(3.0);
       case "float-small" -> of(1e-7);
       case "float-large" -> of(1e21);
+      case "float-tenth" -> of(0.1);
+      case "float-huge" -> of(2e23);
       case "decimal-price" -> of(new BigDecimal("19.99"));
       case "decimal-zeros" -> of(new BigDecimal("-100.50"));
       case "decimal-long" -> of(new BigDecimal("1234567890.123456789012"));
       case "time-utc" -> of(Instant.parse("2026-03-01T10:00:00Z"));
       case "time-millis" -> of(Instant.parse("2026-03-01T10:00:00.123Z"));
       case "time-micros" -> of(OffsetDateTime.parse("2026-03-01T10:00:00.123456Z"));
+      case "time-nanos", "nanos-as-instant" -> of(Instant.parse("2026-03-01T10:00:00.123456789Z"));
       case "time-offset" -> of(OffsetDateTime.parse("2026-03-01T12:00:00+05:30"));
+      case "time-null", "null-as-instant" -> of(null, Instant.class);
       case "date" -> of(LocalDate.of(2024, 2, 29));
+      case "date-null" -> of(null, LocalDate.class);
       case "uuid" -> of(UUID.fromString("123e4567-e89b-42d3-a456-426614174000"));
       case "enum" -> of(Status.PAID);
       case "optional-absent" -> of(Optional.empty(), Optional.class, String.class);
@@ -94,6 +104,14 @@ record Sample(Object literal, Serde<Box<?>> serde) {
       case "union-second" -> of(new Transfer("DE02"), Payment.class);
       case "untyped" ->
           of(Map.of("a", Arrays.asList(1, 2.5, "x", true, null), "b", Map.of()), Object.class);
+      case "int64-as-float" -> of(new Digits("1234567890123456789"), Double.class);
+      case "int64-as-untyped" -> of(new Digits("1234567890123456789"), Object.class);
+      case "decimal-as-float" -> of(new Digits("1234567890.123456789012"), Double.class);
+      case "micros-as-instant" -> of(Instant.parse("2026-03-01T10:00:00.123456Z"));
+      case "offset-as-instant" -> of(Instant.parse("2026-03-01T06:30:00Z"));
+      case "float-like-an-id" -> of(1.2345678901234568e18);
+      case "float-nan" -> of(Double.NaN);
+      case "text-broken" -> of("😀".substring(0, 1));
       default -> throw new IllegalArgumentException("no value " + name);
     };
   }
@@ -114,11 +132,16 @@ record Sample(Object literal, Serde<Box<?>> serde) {
             .group(command.group())
             .untilEnd()
             .open()) {
-      Object read = reader.stream().toList().get(0).value().v();
-      boolean isUnset = read == null || List.of().equals(read) || Map.of().equals(read);
-      return Map.of(
-          "equal", literal == null ? isUnset : literal.equals(read), "shown", String.valueOf(read));
+      Object read = reader.stream().toList().get(0).value().cargo();
+      return Map.of("equal", matches(read), "shown", String.valueOf(read));
     }
+  }
+
+  private boolean matches(Object read) {
+    if (literal == null) {
+      return read == null || List.of().equals(read) || Map.of().equals(read);
+    }
+    return literal.equals(literal instanceof Digits ? new Digits(String.valueOf(read)) : read);
   }
 
   private static Sample of(Object literal) {
