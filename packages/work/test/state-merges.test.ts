@@ -151,11 +151,36 @@ describe('a type that converts', () => {
     expect(result).toEqual({ inner: { n: 1, x: 7 } });
   });
 
-  it('keeps the fields under a name that it spells anew', () => {
+  it('keeps a name that it spells anew, and the fields under it', () => {
     const type = converting((state) => ({ Owner: { n: (state.owner ?? state.Owner).n } }));
     expect(after({ owner: { n: 1, x: 7 } }, (state) => state.Owner.n++, type)).toEqual({
-      Owner: { n: 2, x: 7 },
+      owner: { n: 2, x: 7 },
     });
+  });
+
+  it('keeps a field whose name only resembles a new one', () => {
+    const type = converting(({ userId = 0 }) => ({ userId }));
+    expect(after({ userID: 5 }, (state) => state.userId++, type)).toEqual({ userId: 1, userID: 5 });
+  });
+
+  it.each([1, 2])('keeps the keys of a map of times as they are (%i)', (n) => {
+    const type = converting((map) =>
+      Object.fromEntries(Object.keys(map).map((key) => [key.replace('.000', ''), { n: map[key].n }])),
+    );
+    const [first, second] = ['2024-01-01T00:00:00', '2024-01-02T00:00:00'];
+    const stored = { [`${first}.000Z`]: { n: 1, x: 7 }, [`${second}.000Z`]: { n: 5 } };
+    const result = after(
+      stored,
+      (map) => [Object.assign(map[`${first}Z`], { n }), delete map[`${second}Z`]],
+      type,
+    );
+    expect(result).toEqual({ [`${first}.000Z`]: { n, x: 7 } });
+  });
+
+  it('moves the fields of an object that it reads under an old name', () => {
+    const type = converting((state) => ({ now: { n: (state.old ?? state.now).n } }));
+    const touched = after({ old: { n: 1, x: 7 } }, () => {}, type);
+    expect(after(touched, (state) => state.now.n++, type)).toEqual({ now: { n: 2, x: 7 } });
   });
 
   it('fails if it reads each text differently', () => {

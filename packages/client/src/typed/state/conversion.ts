@@ -9,9 +9,9 @@ import type { JsonTree } from './json-tree.ts';
 export type Conversion = 'spelling' | 'number' | 'value';
 
 const NUMBER = /^"?(-?\d+(?:\.\d+)?(?:[eE][+-]?\d+)?)"?$/;
-const INSTANT = /^"\d{4}-\d\d-\d\dT.*"$/;
+const INSTANT = /^\d{4}-\d\d-\d\dT/;
 /** What a type without null has in its place. */
-const EMPTY = new Set(['null', '0', '0.0', 'false', '""', '[]', '{}']);
+export const EMPTY: ReadonlySet<string> = new Set(['null', '0', '0.0', 'false', '""', '[]', '{}']);
 
 /** It decides only which trials the merge makes. The type's own reading has the last word. */
 export function conversionOf(storedPart: JsonTree, readPart: JsonTree): Conversion {
@@ -22,6 +22,9 @@ export function conversionOf(storedPart: JsonTree, readPart: JsonTree): Conversi
     return Number(storedNumber) === Number(readNumber) ? 'spelling' : 'number';
   if (stored[0] !== '"' || read[0] !== '"') return 'value';
   const [storedText, readText] = [JSON.parse(stored) as string, JSON.parse(read) as string];
-  const isSameInstant = INSTANT.test(stored) && Date.parse(storedText) === Date.parse(readText);
+  const isSameInstant = INSTANT.test(storedText) && Date.parse(storedText) === Date.parse(readText);
   return storedText === readText || isSameInstant ? 'spelling' : 'value';
 }
+
+/** The same for all spellings of a field's name or a map's key. Go ignores the case of a name. */
+export const nameOf = (key: string): string => (INSTANT.test(key) ? `${Date.parse(key)}` : key.toLowerCase());

@@ -1,4 +1,4 @@
-import { type Conversion, conversionOf } from './conversion.ts';
+import { type Conversion, conversionOf, nameOf } from './conversion.ts';
 import { isSame, type JsonTree } from './json-tree.ts';
 import { Matches } from './matches.ts';
 import { Origins, type Reading } from './origins.ts';
@@ -80,16 +80,21 @@ export class Draft {
 
   #fields(now: JsonTree, read: JsonTree | undefined, stored: JsonTree | undefined): (string | undefined)[] {
     const record = read ?? now;
+    const links = read && this.#origins.open(read);
+    const respelled = new Set<string>();
     const texts = Array.from(now.parts, ([key, part]) => {
       // A type can leave out an object whose own fields are all empty.
       const json = this.#write(part, record, key, read?.parts.has(key) ? undefined : stored?.parts.get(key));
-      return json && `${JSON.stringify(key)}:${json}`;
+      const storedKey = (stored && this.#origins.storedKeyOf(read?.parts.get(key))) ?? key;
+      const isRespelled = storedKey !== key && nameOf(storedKey) === nameOf(key) && !now.parts.has(storedKey);
+      if (isRespelled && this.#has('spelling', record, null)) respelled.add(storedKey);
+      return json && `${JSON.stringify(respelled.has(storedKey) ? storedKey : key)}:${json}`;
     });
     for (const [key, part] of stored?.parts ?? []) {
       const isRemoved = now.omitted?.has(key) && !read?.omitted?.has(key);
       if (read?.parts.has(key) || now.parts.has(key) || isRemoved) continue;
-      // The keys of a map that the type spells anew are one piece, however many they are.
-      if (this.#has('field', record, read && this.#origins.open(read).has(part) ? null : key))
+      // The old names in one record are one piece, because a map can have many.
+      if (this.#has('field', record, links?.has(part) ? null : key) && !respelled.has(key))
         texts.push(`${JSON.stringify(key)}:${part.json}`);
     }
     return texts;
@@ -137,7 +142,7 @@ export class Draft {
       this.#pieces.set(fields, pieces);
       this.#byRecord.set(record, pieces);
     }
-    const key = `${type} ${isRetyped} ${name === null || type === 'spelling' ? '' : `.${name}`}`;
+    const key = `${type} ${isRetyped} ${name === null ? '' : `.${type === 'spelling' ? '' : name}`}`;
     const piece = pieces.get(key) ?? { type, isRetyped };
     pieces.set(key, piece);
     return this.#keeps(piece);

@@ -1,19 +1,38 @@
 /** Which part of a stored object or list has a type read as which part of its value? */
+import { EMPTY, nameOf } from './conversion.ts';
 import { isStoredWithout, type JsonTree, placesBy } from './json-tree.ts';
 
 /** The read part for each stored part. */
 export type Links = ReadonlyMap<JsonTree, JsonTree>;
 
-/** Go ignores the case of a name, and other types change that of a map's keys. */
+/** Beyond this many pairs, renamed objects are not looked for. */
+const RENAMINGS_MAX = 1_024;
+
+/** A type can spell a name anew, or read an object under an old name. */
 export function linkFields(read: JsonTree, stored: JsonTree): Links {
   const added = new Map<string, JsonTree>();
-  for (const [key, part] of read.parts) if (!stored.parts.has(key)) added.set(key.toLowerCase(), part);
+  for (const [key, part] of read.parts) if (!stored.parts.has(key)) added.set(nameOf(key), part);
   const links = new Map<JsonTree, JsonTree>();
+  const unknown: JsonTree[] = [];
   for (const [key, part] of stored.parts) {
-    const own = read.parts.get(key) ?? added.get(key.toLowerCase());
+    const own = read.parts.get(key) ?? added.get(nameOf(key));
     if (own !== undefined) links.set(part, own);
+    else if (part.shape !== 'leaf') unknown.push(part);
+  }
+  if (added.size === 0 || added.size * unknown.length > RENAMINGS_MAX) return links;
+  const linked = new Set(links.values());
+  for (const own of added.values()) {
+    if (own.shape === 'leaf' || linked.has(own)) continue;
+    const [part, other] = unknown.filter((one) => agrees(own, one) && sharesContent(own, one));
+    if (part !== undefined && other === undefined) links.set(part, own);
   }
   return links;
+}
+
+/** False for a default, which has only empty values in common with anything. */
+function sharesContent(read: JsonTree, stored: JsonTree | undefined): boolean {
+  if (read.shape === 'leaf') return read.text === stored?.text && !EMPTY.has(read.text);
+  return [...read.parts].some(([key, part]) => sharesContent(part, stored?.parts.get(key)));
 }
 
 /** A type can sort or filter a list. So the values that it leaves alone identify the elements. */

@@ -50,6 +50,11 @@ export class Origins {
     return read && this.#origins.get(read)?.stored;
   }
 
+  /** The name under which the part is stored. */
+  storedKeyOf(read: JsonTree | undefined): string | undefined {
+    return read && this.#origins.get(read)?.key;
+  }
+
   /** True if the part's text is not the stored one. */
   differs(read: JsonTree): boolean {
     return (this.storedOf(read) ?? read).json !== read.json;
