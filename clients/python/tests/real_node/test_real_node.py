@@ -40,7 +40,7 @@ def test_repairs_groups_and_states(seriatim_broker: TestBroker) -> None:
     sums = numbers.subscription("sums", state=int)
     numbers.create()
     assert sums.create(start_time=seriatim_broker.now() - MINUTE).created
-    assert sums.ensure(retry_for=FOREVER).changed == [Difference("retry_for", None, FOREVER)]
+    assert sums.ensure(retry_for=FOREVER).changed == [Difference("retry_for", 60 * MINUTE, FOREVER)]
     assert sums.alter(retry_for=None).steps
     assert sums.alter(max_deliveries=2, lease=MINUTE).lease == MINUTE
 
