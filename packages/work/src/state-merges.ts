@@ -30,36 +30,42 @@ export function mergeStates({ merges }: MergeStatesRequest): MergeStatesResponse
   return { results: merges.map(resultOf) };
 }
 
-/** The node keeps nothing between calls, so it goes through the earlier trials again. */
-function resultOf({ stored, read, state, verdicts }: StateMerge): MergedState {
+function resultOf(merge: StateMerge): MergedState {
   try {
-    const reading = {
-      stored: parseTree(checkedJson(stored, 'the stored state', STATE_BYTES_MAX)),
-      read: parseTree(checkedJson(read, 'the state as it was read', READ_BYTES_MAX)),
-    };
-    const merge = mergeState([reading], parseTree(checkedJson(state, 'the new state', STATE_BYTES_MAX)));
-    let next = merge.next();
-    for (const isAlike of verdicts) {
-      if (next.done === true)
-        throw new Error("the state's type does not read the new state as the step gave it");
-      next = merge.next(isAlike ? 0 : Infinity);
-    }
-    const { json = '', isLast } = next.done === true ? { json: next.value, isLast: true } : next.value;
-    return { state: Buffer.from(json), last: isLast, problem: '' };
+    // Parsing costs more than most merges. A type refuses a first result that is made of bad JSON.
+    if (merge.verdicts.length > 0) checkJson(merge);
+    return nextResult(merge);
   } catch (error) {
-    return { state: Buffer.alloc(0), last: false, problem: (error as Error).message };
+    // A parser's text would quote the state.
+    const problem = error instanceof SyntaxError ? 'a state is not JSON' : (error as Error).message;
+    return { state: Buffer.alloc(0), last: false, problem };
   }
 }
 
-function checkedJson(bytes: Uint8Array, subject: string, bytesMax: number): string {
+/** The node keeps nothing between calls, so it goes through the earlier trials again. */
+function nextResult({ stored, read, state, verdicts }: StateMerge): MergedState {
+  const reading = {
+    stored: parseTree(textOf(stored, 'the stored state', STATE_BYTES_MAX)),
+    read: parseTree(textOf(read, 'the state as it was read', READ_BYTES_MAX)),
+  };
+  const merge = mergeState([reading], parseTree(textOf(state, 'the new state', STATE_BYTES_MAX)));
+  let next = merge.next();
+  for (const isAlike of verdicts) {
+    if (next.done === true)
+      throw new Error("the state's type does not read the new state as the step gave it");
+    next = merge.next(isAlike ? 0 : Infinity);
+  }
+  const { json = '', isLast } = next.done === true ? { json: next.value, isLast: true } : next.value;
+  return { state: Buffer.from(json), last: isLast, problem: '' };
+}
+
+function checkJson({ stored, read, state }: StateMerge): void {
+  for (const bytes of [stored, read, state]) JSON.parse(Buffer.from(bytes).toString());
+}
+
+function textOf(bytes: Uint8Array, subject: string, bytesMax: number): string {
   if (bytes.length > bytesMax)
     throw new Error(`${subject} has ${bytes.length} bytes; the limit is ${bytesMax}`);
-  const json = Buffer.from(bytes).toString();
-  try {
-    if (isUtf8(bytes)) JSON.parse(json);
-    if (isUtf8(bytes)) return json;
-  } catch {
-    // The parser's text would quote the state.
-  }
-  throw new Error(`${subject} is not JSON in UTF-8`);
+  if (bytes.length === 0 || !isUtf8(bytes)) throw new Error(`${subject} is not JSON in UTF-8`);
+  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString();
 }

@@ -204,11 +204,23 @@ it('keeps the exact text of what the step has not changed, in one call', () => {
 });
 
 it.each([
-  ['the stored state is not JSON', '{', '{}', '{}'],
-  ['the state as it was read is not JSON', '{}', '', '{}'],
+  ['a state is not JSON', '{', '{}', '{}'],
+  ['a state is not JSON', '{}', '', '{}'],
   ['the new state has 65538 bytes', '{}', '{}', `"${'a'.repeat(65_536)}"`],
 ])('says that %s', (problem, stored, read, state) => {
-  expect(call(stored, read, state).problem).toContain(problem);
+  expect(call(stored, read, state, [false]).problem).toContain(problem);
+});
+
+it('answers for any text that is cut off', () => {
+  const stored = '{"a":[{"b":"c\\"","x":{"d":1}}],"x":"\\\\"}';
+  const read = older(stored);
+  for (let end = 1; end < read.length; end++) {
+    for (const result of [
+      call(stored.slice(0, end), read, read),
+      call(stored, read.slice(0, end), read.slice(0, end)),
+    ])
+      expect(result.problem + result.state).not.toBe('');
+  }
 });
 
 it('refuses a request beyond its limits', () => {

@@ -1,3 +1,5 @@
+import { endOfValue } from './json-scan.ts';
+
 /** A state, or a part of one, as the merge sees it. */
 export interface JsonTree {
   readonly shape: 'object' | 'array' | 'leaf';
@@ -22,37 +24,12 @@ export const DEPTH_MAX = 200;
 
 export const NO_PARTS: ReadonlyMap<string, JsonTree> = new Map();
 
-/** `json` must be valid. Its parts are found on first use, because a merge skips most of them. */
+/** It does not check `json`. Its parts are found on first use, because a merge skips most of them. */
 export const parseTree = (json: string, depth = 0): JsonTree => new ParsedJson(json.trim(), depth);
 
 /** True for equal values, whatever the order of their fields. */
 export const isSame = (a: JsonTree, b: JsonTree): boolean =>
   (a.json !== undefined && a.json === b.json) || contentOf(a) === contentOf(b);
-
-/** True if `read` is the text of `stored` without some fields. It takes neither of them apart. */
-export function isStoredWithout({ json: read }: JsonTree, { json: stored }: JsonTree): boolean {
-  if (read === undefined || stored === undefined) return false;
-  let at = 0;
-  let storedAt = 0;
-  while (at < read.length) {
-    const char = read[at];
-    if (char === '"') {
-      const end = endOfText(read, at) + 1;
-      const isSameText = stored.startsWith(read.slice(at, end), storedAt);
-      if (isSameText) storedAt += end - at;
-      if (isSameText) at = end;
-      else if (read[end] === ':' && stored[storedAt] === '"') storedAt = endOfField(stored, storedAt) + 1;
-      else return false;
-      // The stored object has ended without this field.
-      if (!isSameText && stored[storedAt - 1] !== ',') return false;
-    } else if (char === stored[storedAt]) {
-      at++;
-      storedAt++;
-    } else if (char === '}' && stored[storedAt] === ',') storedAt = endOfField(stored, storedAt + 1);
-    else return false;
-  }
-  return storedAt === stored.length;
-}
 
 /** A text that is the same for equal values. */
 export function contentOf(tree: JsonTree): string {
@@ -134,28 +111,4 @@ class ParsedJson implements JsonTree {
     }
     return parts;
   }
-}
-
-/** The index of the colon, comma or bracket after the value that begins at `start`. */
-function endOfValue(json: string, start: number): number {
-  for (let at = start, depth = 0; at < json.length; at++) {
-    const char = json[at];
-    if (char === '"') at = endOfText(json, at);
-    else if (char === '{' || char === '[') depth++;
-    else if (char === '}' || char === ']') {
-      if (depth-- === 0) return at;
-    } else if (depth === 0 && (char === ',' || char === ':')) return at;
-  }
-  return json.length;
-}
-
-const endOfField = (json: string, start: number): number => endOfValue(json, endOfValue(json, start) + 1);
-
-/** The index of the quote that ends the text at `start`. */
-function endOfText(json: string, start: number): number {
-  const end = json.indexOf('"', start + 1);
-  if (json[end - 1] !== '\\') return end;
-  let at = start + 1;
-  while (json[at] !== '"') at += json[at] === '\\' ? 2 : 1;
-  return at;
 }

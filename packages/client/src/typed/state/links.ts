@@ -1,6 +1,7 @@
 /** Which part of a stored object or list has a type read as which part of its value? */
 import { EMPTY, nameOf } from './conversion.ts';
-import { isStoredWithout, type JsonTree, placesBy } from './json-tree.ts';
+import { isStoredWithout } from './json-scan.ts';
+import { type JsonTree, placesBy } from './json-tree.ts';
 
 /** The read part for each stored part. */
 export type Links = ReadonlyMap<JsonTree, JsonTree>;
@@ -60,7 +61,7 @@ export function linkElements(readList: JsonTree, storedList: JsonTree): Links {
 
 /** True unless both have a value at the same place, and these differ. */
 function agrees(read: JsonTree, stored: JsonTree | undefined): boolean {
-  if (stored === undefined || isStoredWithout(read, stored)) return true;
+  if (stored === undefined || isStoredWithout(read.json, stored.json)) return true;
   if (read.shape !== stored.shape || read.text !== stored.text) return false;
   for (const [key, part] of read.parts) if (!agrees(part, stored.parts.get(key))) return false;
   return true;

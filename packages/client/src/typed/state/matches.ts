@@ -1,5 +1,6 @@
 import { type Arrival, Departures } from './departures.ts';
-import { hasOtherId, idOf, isSame, isStoredWithout, type JsonTree } from './json-tree.ts';
+import { isStoredWithout } from './json-scan.ts';
+import { hasOtherId, idOf, isSame, type JsonTree } from './json-tree.ts';
 import { matchElements } from './list-matches.ts';
 import type { Origins, Reading } from './origins.ts';
 import { SameObjects } from './same-objects.ts';
@@ -67,7 +68,7 @@ export class Matches {
       differs &&
       isUnchanged &&
       this.#isQuick &&
-      isStoredWithout(read, this.#origins.storedOf(read) as JsonTree)
+      isStoredWithout(read.json, this.#origins.storedOf(read)?.json)
     )
       this.#intact.add(read);
     else if (differs || (this.#followsRecords && !isUnchanged)) this.#open(now, read);
