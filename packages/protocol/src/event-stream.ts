@@ -21,15 +21,19 @@ export const COMMENT_LINE = ':\n';
 /** The time between two comments. */
 export const COMMENT_MILLISECONDS = 15_000;
 
-/** One event. Its `id` is the position after it. With null, the reader keeps its last id. */
+/**
+ * One event. Its `id` is the position after it. With null, the reader keeps its last id. A string
+ * as `data` is JSON already.
+ */
 export function eventBlock(
   type: 'message' | 'position' | 'gap' | 'reset' | 'skipped' | 'error',
   id: string | null,
-  data: object,
+  data: object | string,
 ): string {
   const typeLine = type === 'message' ? '' : `event: ${type}\n`;
   const idLine = id === null ? '' : `id: ${id}\n`;
-  return `${typeLine}${idLine}data: ${oneLine(data)}\n\n`;
+  const json = typeof data === 'string' ? data : JSON.stringify(data);
+  return `${typeLine}${idLine}data: ${oneLine(json)}\n\n`;
 }
 
 /** A message's value, as a field of its event's data. */
@@ -37,8 +41,8 @@ export const valueField = (value: Buffer): { value: string } | { valueBase64: st
   isUtf8(value) ? { value: value.toString() } : { valueBase64: value.toString('base64') };
 
 /** JSON escapes CR and LF. Some readers also split lines at these three characters. */
-const oneLine = (data: object): string =>
-  JSON.stringify(data).replace(
+const oneLine = (json: string): string =>
+  json.replace(
     /[\u0085\u2028\u2029]/g,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );

@@ -271,12 +271,15 @@ describe('a number with many digits', () => {
     expect([await accounts.of('ann').look(), await stored()]).toEqual([1, json]);
   });
 
-  it.for([ACCOUNT, '0.12345678901234567890123'])('reaches a schema of text: %s', async (digits) => {
-    const { accounts, call } = await serveAccounts(z.string());
-    const [json, output] = [`{"account":${digits}}`, { account: digits }];
-    expect(await call(`{"call":"pay","input":${json}}`)).toEqual({ output });
-    expect(await post(accounts, 'pay', json)).toEqual([200, JSON.stringify(output)]);
-  });
+  it.for([ACCOUNT, '0.12345678901234567890123', '0.10000000000000001', '-1.5E+999'])(
+    'reaches a schema of text: %s',
+    async (digits) => {
+      const { accounts, call } = await serveAccounts(z.string());
+      const [json, output] = [`{"account":${digits}}`, { account: digits }];
+      expect(await call(`{"call":"pay","input":${json}}`)).toEqual({ output });
+      expect(await post(accounts, 'pay', json)).toEqual([200, JSON.stringify(output)]);
+    },
+  );
 
   it.for([z.number(), z.coerce.number()])('is refused by a schema that rounds it: %#', async (schema) => {
     const { accounts, call, stored } = await serveAccounts(schema);
@@ -288,4 +291,19 @@ describe('a number with many digits', () => {
     expect(await stored()).toBeUndefined();
     expect(await post(accounts, 'pay', `{"account":1,"trace":${ACCOUNT}}`)).toEqual([200, '{"account":1}']);
   });
+
+  it.for([z.number(), z.coerce.number(), z.unknown()])(
+    'is refused if a decimal would change: %#',
+    async (schema) => {
+      const { accounts, stored } = await serveAccounts(schema);
+      for (const digits of ['0.12345678901234567890123', '1e-999', '1e999'])
+        expect(await post(accounts, 'pay', `{"account":${digits}}`)).toEqual([
+          400,
+          expect.stringContaining('account'),
+        ]);
+      expect(await stored()).toBeUndefined();
+      const json = '{"account":0.10000000000000001,"trace":0.12345678901234567890123}';
+      expect(await post(accounts, 'pay', json)).toEqual([200, '{"account":0.1}']);
+    },
+  );
 });

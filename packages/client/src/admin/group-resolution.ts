@@ -1,6 +1,15 @@
 import { Buffer } from 'node:buffer';
 import type { ResolveGroupRequest } from '@seriatim/protocol';
-import { type Check, choice, list, nested, object, optional, text } from '../contracts/arguments.ts';
+import {
+  type Check,
+  choice,
+  encodable,
+  list,
+  nested,
+  object,
+  optional,
+  text,
+} from '../contracts/arguments.ts';
 import { textOrBytes, word } from '../contracts/request-checks.ts';
 
 /** How a waiting group continues. */
@@ -25,13 +34,15 @@ export type GroupResolution =
 const RESOLUTIONS = ['retry', 'skip', 'replace', 'discard'] as const;
 
 /** Checks text or bytes, and copies them as bytes. */
-export const content: Check<Uint8Array> = (value, field) => Buffer.from(bytesOf(textOrBytes(value, field)));
+export const content: Check<Uint8Array> = encodable((value, field) =>
+  Buffer.from(bytesOf(textOrBytes(value, field))),
+);
 const TYPE = word(choice(...RESOLUTIONS));
 const REPLACEMENT = nested<Extract<GroupResolution, { type: 'replace' }>>({
   type: choice('replace'),
   value: content,
   key: optional(content),
-  headers: optional(list(nested({ name: text, value: content }))),
+  headers: optional(list(nested({ name: encodable(text), value: content }))),
 });
 
 /** Checks and copies a resolution. */

@@ -44,6 +44,17 @@ export function accepting<T>(expected: string, test: (value: unknown) => boolean
 
 export const text: Check<string> = accepting('a string', (value) => typeof value === 'string');
 
+/** Also refuses a string with half of a surrogate pair, which UTF-8 would turn into U+FFFD. */
+export function encodable<T>(check: Check<T>): Check<T> {
+  return (value, field) => {
+    if (typeof value !== 'string' || value.isWellFormed()) return check(value, field);
+    throw invalidArgument(
+      field,
+      'it has half of a Unicode character; cut texts between characters, or use toWellFormed()',
+    );
+  };
+}
+
 /** Numbers come from databases, texts from environment variables. */
 const TRUE: readonly unknown[] = [true, 1, '1', 'true'];
 const flagValue = accepting('true or false', (value) => value === false || value === 0 || isTrue(value));

@@ -10,6 +10,7 @@ import { DEFAULT_LIMITS, type MessageContent } from '@seriatim/protocol';
 import {
   accepting,
   type Check,
+  encodable,
   fromDigits,
   invalidArgument,
   list,
@@ -51,16 +52,15 @@ const INT64_BOUND = 2 ** 63;
 const TIMESTAMP_MAX = INT64_BOUND - 1_024;
 const CONTENT = 'bytes or a string';
 const array = accepting<readonly unknown[]>('an array', Array.isArray);
-const content = accepting<string | Uint8Array>(CONTENT, isContent);
-export const valueContent: Check<string | Uint8Array> = accepting(
-  `${CONTENT}; use JSON.stringify for objects`,
-  isContent,
+const content = encodable(accepting<string | Uint8Array>(CONTENT, isContent));
+export const valueContent: Check<string | Uint8Array> = encodable(
+  accepting(`${CONTENT}; use JSON.stringify for objects`, isContent),
 );
 const time = accepting<number | Date>(
   'a time in milliseconds',
   (given) => (typeof given === 'number' || given instanceof Date) && Math.abs(+given) <= INT64_BOUND,
 );
-const headerList = list(nested<Header>({ name: text, value: content }));
+const headerList = list(nested<Header>({ name: encodable(text), value: content }));
 
 /** Throws a SeriatimError with the `index` of the message and the `field` in its details. */
 export function readMessages(given: unknown, overrides: MessageOverrides, id?: string): MessageInput[] {
@@ -98,7 +98,8 @@ export function headersProblem(headers: readonly Header[]): string | null {
 
 /** True for what can be stored as it is. Bytes may come from another realm, as they do in Jest. */
 export function isContent(given: unknown): given is string | Uint8Array {
-  return typeof given === 'string' || (isUint8Array(given) && (given.length > 0 || isAttached(given)));
+  if (typeof given === 'string') return given.isWellFormed();
+  return isUint8Array(given) && (given.length > 0 || isAttached(given));
 }
 
 function isRecord(given: unknown): given is Readonly<Record<string, unknown>> {

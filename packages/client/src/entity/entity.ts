@@ -2,7 +2,7 @@ import { STATE_LIST_OPTIONS, type StateListOptions } from '../admin/state-list.t
 import { beginNow, optionsReader } from '../connection/cluster-client.ts';
 import type { RunOptions } from '../consumer/consumer-config.ts';
 import { text } from '../contracts/arguments.ts';
-import { ANY_JSON } from '../typed/schema-check.ts';
+import type { StandardSchema } from '../typed/standard-schema.ts';
 import type { TypedTopic } from '../typed/typed-topic.ts';
 import { defaultState } from './default-state.ts';
 import { type CheckedDefinition, checkDefinition, definitions } from './definition.ts';
@@ -19,6 +19,9 @@ import { ENTITY_SUBSCRIPTION } from './envelope.ts';
 import { MethodCaller } from './method-caller.ts';
 
 const listOptions = optionsReader<StateListOptions>(STATE_LIST_OPTIONS);
+
+/** The method's schema checks each call. A schema that returned the call would refuse its long decimals. */
+const UNREAD: StandardSchema = { '~standard': { version: 1, validate: () => ({ value: null }) } };
 
 /**
  * Things of one kind, such as wallets. Each has a key and a state, and runs one method at a time.
@@ -47,7 +50,7 @@ export class Entity<Definition extends EntityDefinition> {
     this.#definition = checkDefinition(name, definition);
     this.name = name;
     this.#cluster = cluster;
-    this.#topic = cluster.topic(name, { schema: ANY_JSON });
+    this.#topic = cluster.topic(name, { schema: UNREAD });
     const offered = [...this.#definition.methods.values()].filter(({ internal }) => !internal);
     this.#callers = offered.map((method) => new MethodCaller(cluster, this.#topic, method));
     definitions.set(this, this.#definition);

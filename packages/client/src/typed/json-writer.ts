@@ -8,10 +8,10 @@ import {
   isTypedArray,
 } from 'node:util/types';
 import { reasonOf } from '../contracts/reason.ts';
-import { mayBeRounded, NUMBER_MARK } from './long-numbers.ts';
+import { mayBeRounded, NUMBER_MARK, Placeholder } from './long-numbers.ts';
 import type { SchemaResult } from './standard-schema.ts';
 
-const MARKED_NUMBER = new RegExp(`"${NUMBER_MARK}(-?\\d+)"`, 'g');
+const MARKED_NUMBER = new RegExp(`"${NUMBER_MARK}([^"]+)"`, 'g');
 /** In the source of a class: the use of a private member that is no call. */
 const PRIVATE_FIELD = /\bthis\.#[\p{ID_Continue}$]+(?![\p{ID_Continue}$(])/u;
 
@@ -32,20 +32,20 @@ export function writeValue(value: unknown): SchemaResult<string> {
 
 /** Paths cost time. So only a second run, after a loss, notes the path of each object in `paths`. */
 function write(value: unknown, paths: Map<unknown, string[]> | undefined): SchemaResult<string> {
-  let hasBigInt = false;
+  let hasMark = false;
   function replacer(this: Record<string, unknown>, key: string, part: unknown): unknown {
     const path = paths && (paths.has(this) ? [...(paths.get(this) as string[]), key] : []);
     if (path !== undefined) paths?.set(part, path);
     const loss = lossOf(this, this[key], part);
     if (loss !== null) throw new Loss(loss, path);
-    if (typeof part !== 'bigint') return part;
-    hasBigInt = true;
+    if (typeof part !== 'bigint' && !(part instanceof Placeholder)) return part;
+    hasMark = true;
     return `${NUMBER_MARK}${part}`;
   }
   try {
     const json: string | undefined = JSON.stringify(value, replacer);
     if (json === undefined) throw new TypeError(`JSON has no ${typeof value}`);
-    return { value: hasBigInt ? json.replace(MARKED_NUMBER, '$1') : json };
+    return { value: hasMark ? json.replace(MARKED_NUMBER, '$1') : json };
   } catch (error) {
     const message = `it can't be written as JSON: ${reasonOf(error)}`;
     if (!(error instanceof Loss)) return { issues: [{ message }] };

@@ -34,7 +34,7 @@ export function markLongNumbers(json: string): string | null {
 
 /**
  * Stands for a decimal until the schema shows that it wants a text. A schema that takes anything
- * would pass a text on, and so turn a JSON number into a JSON string.
+ * would pass a text on, and so turn a JSON number into a JSON string. `writeValue` writes it as a number.
  */
 export class Placeholder {
   readonly digits: string;

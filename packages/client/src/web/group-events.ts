@@ -3,6 +3,7 @@ import { eventBlock, valueField } from '@seriatim/protocol/event-stream';
 import { SeriatimError, toSeriatimError } from '../contracts/error.ts';
 import type { Identified, StoredMessage } from '../contracts/record.ts';
 import type { Reader, ReadOptions } from '../reader/reader.ts';
+import { fitting, writeValue } from '../typed/json-value.ts';
 import type { EventResponse } from './event-response.ts';
 
 type EventData = (message: Identified<StoredMessage>) => unknown;
@@ -82,7 +83,8 @@ export class GroupEvents {
     const { topic, group, sequence, position = null } = message;
     try {
       const data = await this.#response.whileOpen(this.#dataOf(message));
-      if (data !== undefined && data !== null) await this.#send('message', position, data);
+      if (data !== undefined && data !== null)
+        await this.#send('message', position, fitting(writeValue(data), 'its result'));
     } catch (cause) {
       const which = `message ${sequence} of group ${JSON.stringify(group)} in topic "${topic}"`;
       const text = `skipped ${which}, because "data" failed: ${toSeriatimError(cause).message}`;

@@ -2,7 +2,7 @@
 import { Buffer } from 'node:buffer';
 import { invalidArgument } from '../contracts/arguments.ts';
 import { describeIssues, jsonText, writeValue } from '../typed/json-value.ts';
-import { markLongNumbers, NUMBER_MARK, offersFor } from '../typed/long-numbers.ts';
+import { markLongNumbers, NUMBER_MARK, offersFor, Placeholder } from '../typed/long-numbers.ts';
 import { DEPTH_MAX } from '../typed/state/json-tree.ts';
 import { HttpFailure, invalidRequest, serverFault } from './http-failure.ts';
 
@@ -69,14 +69,11 @@ function parse(bytes: Buffer): unknown {
   }
 }
 
-/** A long integer becomes a bigint. A decimal that no double has becomes a text. */
+/** A long integer becomes a bigint. A long decimal keeps its digits in a placeholder. */
 function unmarked(part: unknown): unknown {
   if (typeof part !== 'string' || !part.startsWith(NUMBER_MARK)) return part;
   const digits = part.slice(NUMBER_MARK.length);
-  const offers = offersFor(digits);
-  if (offers.some((offer) => typeof offer === 'bigint')) return BigInt(digits);
-  // The call refuses infinity, with its path.
-  return Number.isFinite(Number(digits)) ? offers.at(-1) : Number(digits);
+  return offersFor(digits).find((offer) => typeof offer === 'bigint') ?? new Placeholder(digits);
 }
 
 /** The path of a number whose digits another parser may have lost. The call refuses deeper values. */

@@ -39,8 +39,9 @@ export interface ServeEventsOptions {
   readonly last?: number | undefined;
   /**
    * Gives the data of a message's event, or a promise of it. The visitor gets it as JSON. With
-   * `undefined` or `null`, the message is left out. If it throws, or its result has no JSON form,
-   * the visitor gets the event `skipped` with the message's `sequence`, and the stream goes on.
+   * `undefined` or `null`, the message is left out. A bigint becomes a JSON number with all its
+   * digits. If `data` throws, or JSON would change its result, such as a Map or NaN, the visitor
+   * gets the event `skipped` with the message's `sequence`, and the stream goes on.
    * @defaultValue `sequence`, `routeEpoch`, `timestamp`, and `value` or `valueBase64`
    */
   readonly data?: ((message: Identified<StoredMessage>) => unknown) | undefined;

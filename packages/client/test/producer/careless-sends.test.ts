@@ -134,15 +134,17 @@ it('forwards a received message and a copy of one, but no unknown field beside t
   expect(error).toMatchObject({ details: { field: 'id' } });
 });
 
-it('stores half a surrogate pair as U+FFFD, but refuses it in a group', async () => {
+it('refuses half a surrogate pair without quoting the text, and stores a whole one', async () => {
   const { clock, producer, broker } = setUpShared();
-  const half = 'hi 😀'.slice(0, 4);
-  const headers = [{ name: half, value: half }];
-  await clock.until(producer.send('t', { group: 'g', key: half, value: half, headers }));
-  const bytes = Buffer.from('hi \ufffd');
-  expect(broker.partition('t', 0).records).toMatchObject([
-    { message: { key: bytes, value: bytes, headers: [{ name: `${bytes}`, value: bytes }] } },
-  ]);
+  const half = 'secret 😀'.slice(0, -1);
+  for (const fields of [{ value: half }, { timers: { a: { after: 1, value: half } } }]) {
+    const error = await clock.until(failure(producer.send('t', { group: 'g', value: 'v', ...fields })));
+    expect(error).toMatchObject({ code: 'INVALID_ARGUMENT', details: { field: 'value' } });
+    expect(error.message).toContain('half of a Unicode character');
+    expect(error.message).not.toContain('secret');
+  }
+  await clock.until(producer.send('t', { group: 'g', value: '😀' }));
+  expect(broker.group('t', 'g')).toEqual(['😀']);
   const refused = failure(producer.send('t', { group: half, value: 'v' }));
   expect(await clock.until(refused)).toMatchObject({ code: 'INVALID_GROUP' });
 });

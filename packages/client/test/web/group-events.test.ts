@@ -18,3 +18,26 @@ it.for([
   );
   expect(written).toEqual(events);
 });
+
+it.for([
+  [{ id: 2n ** 63n + 1n }, 'data: {"id":9223372036854775809}'],
+  ['a\u2028"b', 'data: "a\\u2028\\"b"'],
+  [{ a: { tags: new Map() } }, 'event: skipped\ndata: {"sequence":1}', /a\.tags: .*no Map/],
+  [{ rate: Number.NaN }, 'event: skipped\ndata: {"sequence":1}', /rate: .*no NaN/],
+] as const)(
+  'sends the result of `data` exactly, or reports its path: %#',
+  async ([data, event, ...problems]) => {
+    const written: string[] = [];
+    const errors: string[] = [];
+    const response = {
+      isOpen: true,
+      whileOpen: async (value: unknown) => value,
+      write: async (text: string) => void written.push(text),
+    };
+    const reader = { read: () => [{ topic: 't', group: 'g', sequence: 1 }] };
+    const onSkipped = ({ message }: SeriatimError) => void errors.push(message);
+    await new GroupEvents(reader, response, onSkipped, () => data).serve({ topic: 't', group: 'g' });
+    expect(written).toEqual([`${event}\n\n`]);
+    expect(errors).toEqual(problems.map((problem) => expect.stringMatching(problem)));
+  },
+);

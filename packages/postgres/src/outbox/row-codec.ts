@@ -69,14 +69,6 @@ function rowOf(message: MessageInput, index: number): NewRow {
   const headers = (message.headers ?? []).filter(({ name }) => name !== OUTBOX_ID_HEADER);
   if (headers.length >= headersMax)
     throw refusal('INVALID_MESSAGE', `${headers.length} headers (limit ${headersMax - 1})`);
-  const texts = { key: [key], value: [value], headers: headers.flatMap((one) => [one.name, one.value]) };
-  for (const [field, all] of Object.entries(texts)) {
-    if (all.some((text) => typeof text === 'string' && !text.isWellFormed()))
-      throw refusal(
-        'INVALID_MESSAGE',
-        `${field}: a text has half of a Unicode character; cut it between characters`,
-      );
-  }
   const bytes =
     messageSize({ ...message, headers: [...headers, ANY_ID_HEADER] }, 0) + encodeGroupField(group).length;
   if (bytes > messageBytesMax)

@@ -22,6 +22,8 @@ afterEach(async () => {
 const untyped = (value: unknown): never => value as never;
 const topic = (fields: object) => admin.topics.create({ name: 'new', partitions: 1, ...fields });
 const subscription = (fields: object) => subscriptions.create({ topic: 't', name: 'new', ...fields });
+const replace = (fields: object) =>
+  admin.groups.resolve('t', 's', 'g', { type: 'replace', value: 'v', ...fields });
 
 describe('wrong arguments of administrative calls', () => {
   it.each<[string, string, () => Promise<unknown>]>([
@@ -48,6 +50,13 @@ describe('wrong arguments of administrative calls', () => {
     ['toPartition', 'UNKNOWN_PARTITION', () => admin.routes.move('t', ['g'], -1)],
     ['poisonPolicy', 'INVALID_REQUEST', () => subscription({ poisonPolicy: 'drop' })],
     ['group', 'INVALID_REQUEST', () => admin.routes.get('t', `${'x'.repeat(50)}\ud800`)],
+    ['value', 'INVALID_ARGUMENT', () => subscriptions.setState('t', 's', 'g', 'a\ud800')],
+    ['resolution.value', 'INVALID_ARGUMENT', () => replace({ value: 'a\ud800' })],
+    [
+      'resolution.headers[0].name',
+      'INVALID_ARGUMENT',
+      () => replace({ headers: [{ name: '\ud800', value: '' }] }),
+    ],
     ['replicas', 'INVALID_ARGUMENT', () => admin.topics.alter('t', untyped({ replicas: 1 }))],
     ['leaseMs', 'INVALID_ARGUMENT', () => subscriptions.alter('t', 's', untyped({ leaseMs: 5000 }))],
   ])('names %s with %s (%#)', async (field, code, call) => {

@@ -136,7 +136,7 @@ it('lets `data` choose what a visitor sees, and skips a message for which it fai
   const cause = new Error('card 4242');
   const data = async ({ sequence }) => {
     if (sequence === 3) throw cause;
-    if (sequence === 4) return { value: 1n };
+    if (sequence === 4) return { value: new Map() };
     return sequence === 1 ? undefined : { value: 'mine' };
   };
   const onError = vi.fn().mockRejectedValue(new Error('the log is broken too'));
@@ -149,7 +149,7 @@ it('lets `data` choose what a visitor sees, and skips a message for which it fai
     [{ cause, message: expect.stringContaining('message 3 of group "g" in topic "t"') }],
     [{ code: 'INVALID_MESSAGE', details: { topic: 't', group: 'g', sequence: 4 } }],
   ]);
-  const ended = await visit({ after: '5', data: () => 1n, onError: () => ended.response.end() });
+  const ended = await visit({ after: '5', data: () => Number.NaN, onError: () => ended.response.end() });
   await send('f');
   await ended.served;
   await ended.gets('position');

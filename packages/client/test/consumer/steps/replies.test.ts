@@ -95,3 +95,21 @@ it.each([
   expect(replies()).toEqual(['1=1']);
   expect(failures).toEqual(['2: the reply does not fit the schema: not 1']);
 });
+
+it('refuses half a surrogate pair in a reply, and in each other effect', async () => {
+  const { consumer, deliver } = setUp();
+  const value = 'a\ud83d';
+  let errors: string[] = [];
+  void consumer().run((_message, step) => {
+    errors = [
+      () => step.reply(value),
+      () => step.set(value),
+      () => step.emit('t', { group: 'g', value }),
+      () => step.setTimer('a', { after: 1, value }),
+    ].map(errorOf);
+  });
+  await deliver(stored(), ['a']);
+  expect(errors).toEqual(
+    ['value', 'state', 'value', 'value'].map((field) => expect.stringMatching(`${field}: .*Unicode`)),
+  );
+});
