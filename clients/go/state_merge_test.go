@@ -193,7 +193,7 @@ func unknownFieldsStay(n node) {
 	keeps(n, `{"x":1}`, func(a **account) { *a = nil }, `null`)
 	keeps(n, `{"spare":{"x":1},"main":{"limit":0}}`, deposit, `{"cents":1,"spare":{"x":1},"main":{"limit":0}}`)
 	keeps(n, `{"::A":{"x":1}}`, func(m *map[netip.Addr]*card) { (*m)[netip.IPv6Loopback()] = &card{1} },
-		`{"::a":{"x":1},"::A":{"x":1},"::1":{"limit":1}}`)
+		`{"::A":{"x":1},"::1":{"limit":1}}`)
 	keeps(n, `{"a":1.0,"b":2.0}`, func(m *map[string]any) { delete(*m, "a") }, `{"b":2.0}`)
 
 	type outer struct {

@@ -68,7 +68,7 @@ const statesOptions = optionsReader<TypedStateListOptions>({
  *
  * @example
  * ```ts
- * const orders = cluster.topic('orders', { schema: z.object({ cents: z.number() }) });
+ * const orders = cluster.topic('orders', { schema: z.object({ cents: z.int() }) });
  * await orders.create();
  * await orders.createSubscription('billing');
  * await orders.producer().send({ group: 'order-17', value: { cents: 1200 } });
