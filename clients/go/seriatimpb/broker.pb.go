@@ -100,6 +100,7 @@ const (
 	RequestType_REQUEST_TYPE_GET_TIMER_MESSAGES     RequestType = 72
 	RequestType_REQUEST_TYPE_DECLARE_TOPIC          RequestType = 73
 	RequestType_REQUEST_TYPE_DECLARE_SUBSCRIPTION   RequestType = 74
+	RequestType_REQUEST_TYPE_MERGE_STATES           RequestType = 75
 )
 
 // Enum value maps for RequestType.
@@ -179,6 +180,7 @@ var (
 		72: "REQUEST_TYPE_GET_TIMER_MESSAGES",
 		73: "REQUEST_TYPE_DECLARE_TOPIC",
 		74: "REQUEST_TYPE_DECLARE_SUBSCRIPTION",
+		75: "REQUEST_TYPE_MERGE_STATES",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -255,6 +257,7 @@ var (
 		"REQUEST_TYPE_GET_TIMER_MESSAGES":        72,
 		"REQUEST_TYPE_DECLARE_TOPIC":             73,
 		"REQUEST_TYPE_DECLARE_SUBSCRIPTION":      74,
+		"REQUEST_TYPE_MERGE_STATES":              75,
 	}
 )
 
@@ -6144,7 +6147,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xf1\x12\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\x90\x13\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -6220,7 +6223,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x17REQUEST_TYPE_LIST_STEPS\x10G\x12#\n" +
 	"\x1fREQUEST_TYPE_GET_TIMER_MESSAGES\x10H\x12\x1e\n" +
 	"\x1aREQUEST_TYPE_DECLARE_TOPIC\x10I\x12%\n" +
-	"!REQUEST_TYPE_DECLARE_SUBSCRIPTION\x10J*\x9f\x01\n" +
+	"!REQUEST_TYPE_DECLARE_SUBSCRIPTION\x10J\x12\x1d\n" +
+	"\x19REQUEST_TYPE_MERGE_STATES\x10K*\x9f\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +

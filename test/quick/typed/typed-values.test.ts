@@ -426,8 +426,7 @@ it('a step passes an id and a time on to a message, a timer, a state and a reply
   await expect(broker.cluster.topic('out', { schema: rounding }).read().next()).rejects.toMatchObject(
     refusal,
   );
-  // @ts-expect-error The types refuse null too.
-  await expect(topic.producer().send({ group: 'g', value: { id: null, at: null } })).rejects.toThrow(
+  await expect(topic.producer().send({ group: 'g', value: { id: null, at: null } as never })).rejects.toThrow(
     /id: .*at: /,
   );
 });

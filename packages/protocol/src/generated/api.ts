@@ -940,6 +940,7 @@ export const REQUEST_TYPES = {
   GET_TIMER_MESSAGES: 72,
   DECLARE_TOPIC: 73,
   DECLARE_SUBSCRIPTION: 74,
+  MERGE_STATES: 75,
 } as const;
 
 // MessageStatus

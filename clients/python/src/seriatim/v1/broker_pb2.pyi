@@ -101,6 +101,7 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_GET_TIMER_MESSAGES: _RequestType.ValueType  # 72
     REQUEST_TYPE_DECLARE_TOPIC: _RequestType.ValueType  # 73
     REQUEST_TYPE_DECLARE_SUBSCRIPTION: _RequestType.ValueType  # 74
+    REQUEST_TYPE_MERGE_STATES: _RequestType.ValueType  # 75
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -182,6 +183,7 @@ REQUEST_TYPE_LIST_STEPS: RequestType.ValueType  # 71
 REQUEST_TYPE_GET_TIMER_MESSAGES: RequestType.ValueType  # 72
 REQUEST_TYPE_DECLARE_TOPIC: RequestType.ValueType  # 73
 REQUEST_TYPE_DECLARE_SUBSCRIPTION: RequestType.ValueType  # 74
+REQUEST_TYPE_MERGE_STATES: RequestType.ValueType  # 75
 global___RequestType = RequestType
 
 class _MessageStatus:
