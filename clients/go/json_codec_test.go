@@ -98,6 +98,8 @@ func TestJSONRefusesToReadAValueThatWouldChange(t *testing.T) {
 	refusesToRead[box[any]](t, `{"v":{"key":[9007199254740993]}}`, "the field v.*[] has a number")
 	refusesToRead[box[float32]](t, `{"v":16777217}`, "the field v has a number")
 	refusesToRead[float64](t, `"0.1234567890123456789"`, "the value has a number")
+	refusesToRead[float64](t, `1.234567890123456768e18`, "the value has a number")
+	refusesToRead[float64](t, `123456789012345.59`, "the value has a number")
 	refusesToRead[float64](t, `1e-400`, "the value has a number")
 	refusesToRead[box[[1]int]](t, `{"v":[1,2]}`, "the field v has more elements")
 	refusesToRead[box[string]](t, `{"v":"\ud83d"}`, "the field v has invalid Unicode")
@@ -105,6 +107,7 @@ func TestJSONRefusesToReadAValueThatWouldChange(t *testing.T) {
 	refusesToRead[box[time.Time]](t, `{"v":"2026-03-01T12:00:00.0000000001Z"}`, "the field v has a time")
 	refusesToRead[card](t, `{"limit":1,"LIMIT":2}`, "the field limit would read several members")
 
+	reads[[]float64](t, `[0.10000000000000001,1.9999999999999998E23]`, `[0.1,2e+23]`)
 	reads[[]float64](t, `[1.0E21,1e-07,0.30000000000000004]`, `[1e+21,1e-7,0.30000000000000004]`)
 	reads[string](t, `"\ud83d\ude00\\ud83d"`, `"😀\\ud83d"`)
 	reads[card](t, `{"id":9007199254740993,"text":"\ud83d"}`, `{}`)
@@ -229,7 +232,12 @@ func TestARandomNumberIsRefusedExactlyIfItChanges(t *testing.T) {
 			[]string{"", "0", "e-9", "E+12"}[random.Intn(4)])
 		exact, _ := new(big.Rat).SetString(number)
 		written := string(rewritten(reflect.TypeFor[float64](), []byte(number)))
-		if read, _ := new(big.Rat).SetString(written); read.Cmp(exact) != 0 {
+		// Before an exponent, Java prints a float with up to 18 digits.
+		float, _ := exact.Float64()
+		digits := min(len(exactOf(number).digits), 18)
+		printed, _ := new(big.Rat).SetString(big.NewFloat(float).Text('e', digits-1))
+		isPrint := strings.ContainsAny(number, "eE") && printed.Cmp(exact) == 0
+		if read, _ := new(big.Rat).SetString(written); read.Cmp(exact) != 0 && !isPrint {
 			written = ""
 		}
 		reads[any](t, number, written)

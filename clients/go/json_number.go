@@ -56,5 +56,20 @@ func isRounded(number []byte, bits int) bool {
 	}
 	float, err := strconv.ParseFloat(string(number), bits)
 	written := strconv.AppendFloat(make([]byte, 0, 32), float, 'f', -1, bits)
-	return err == nil && !bytes.Equal(written, number) && exactOf(string(written)) != exactOf(string(number))
+	if err != nil || bytes.Equal(written, number) {
+		return false
+	}
+	return exactOf(string(written)) != exactOf(string(number)) && !isLongerPrint(string(number), float)
+}
+
+// isLongerPrint recognises a float that has more digits than it needs. C's %.17g writes 17 digits,
+// and Java 17 writes up to 18 before an exponent. An id or an amount of money does not count.
+func isLongerPrint(number string, float float64) bool {
+	given, digits := exactOf(number), 17
+	if strings.ContainsAny(number, "eE") {
+		digits = min(len(given.digits), 18)
+	} else if _, fraction, _ := strings.Cut(number, "."); len(fraction) < 5 {
+		return false
+	}
+	return given == exactOf(strconv.FormatFloat(float, 'e', digits-1, 64))
 }

@@ -134,6 +134,7 @@ def test_knows_a_generic_base_and_a_local_class_that_refers_to_itself():
         (list[Decimal], "[1234567890.123456789012]", [Decimal("1234567890.123456789012")]),
         (Point, "[1,2.50]", Point(1, Decimal("2.50"))),
         (float, "0.10000000000000001", 0.1),
+        (float, "1.23456789012345677E18", 1.2345678901234568e18),
         (Cart | Payment, '{"type":"payment","amount":1.10}', Payment("payment", Decimal("1.10"))),
         (Payment | Cart, '{"type":"cart"}', Cart("cart", [])),
     ],

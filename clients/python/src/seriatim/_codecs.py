@@ -216,6 +216,12 @@ class PydanticCodec(TypedJson[V]):
     def _read_as_spelled(self, data: bytes) -> Any:
         return validated(self._adapter.validator.validate_json, data)
 
+    def _check_utf8(self, data: bytes) -> None:
+        """Pydantic also refuses the escape of half a surrogate pair, and names no field."""
+        super()._check_utf8(data)
+        if b"\\ud" in data.lower():
+            check_leaves(self._type_name, json.loads(data))
+
     def _comes_back(self, value: V, data: bytes) -> bool:
         """Much faster than `==` on models. Writing by class reveals the fields of a subclass."""
         try:

@@ -16,6 +16,7 @@ _NUMBER = re.compile(r"-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?", re.ASCII)
 _LONG_NUMBER = re.compile(rf"(?<![\w.-])(?=-?(?:[\d.]{{16}}|[\d.]+[eE])){_NUMBER.pattern}", re.ASCII)
 _TIME = re.compile(r"(?:[-\dT :]*:\d\d|-?P[-\dA-Z]+)(?:[.,](\d+))?[-+:\dSZz]*", re.ASCII)
 _NANOSECONDS = re.compile(r"[.,](\d{6}0*[1-9])", re.ASCII)
+_JAVA_DIGITS_MAX = 18  # Java 17 writes some floats with an exponent and more digits than they need.
 _PROBLEMS = {
     "float": "has more digits than a float holds; declare it as Decimal or int",
     "number": "would be rounded; write it as a text, or declare it as a plain Decimal",
@@ -92,6 +93,8 @@ def _number_readings(text: str) -> tuple[set[Reading], set[Reading]]:
     exact: set[Reading] = {("number", number)}
     if number in (Decimal(repr(nearest)), Decimal(f"{nearest:.17g}")):  # Some write each float with 17 digits.
         exact |= by_float
+    elif "e" in text.lower() and (digits := len(number.as_tuple().digits)) <= _JAVA_DIGITS_MAX:
+        exact |= {("float", nearest)} if number == Decimal(f"{nearest:.{digits - 1}e}") else set()
     if abs(nearest) > EXACT_INTEGER_MAX:
         by_float.add(("number", Decimal(nearest)))
     return exact, by_float - exact

@@ -12,7 +12,7 @@ enum Rounding {
   DOUBLE(15, Double.MIN_NORMAL),
   FLOAT(6, Float.MIN_NORMAL);
 
-  /** No language needs more digits to print a double. */
+  /** A double needs no more digits. Before an exponent, Java 17 may print one more. */
   private static final int PRINTED_DIGITS_MAX = 17;
 
   /** Each normal number with at most so many digits comes back as it was. */
@@ -43,7 +43,7 @@ enum Rounding {
     var given = new BigDecimal(text);
     return given.compareTo(new BigDecimal(shortest)) != 0
         && given.compareTo(new BigDecimal(print(read, false))) != 0
-        && (digits > PRINTED_DIGITS_MAX
+        && (digits > PRINTED_DIGITS_MAX + (text.contains("E") ? 1 : 0)
             || given.compareTo(
                     new BigDecimal(read, new MathContext(digits, RoundingMode.HALF_EVEN)))
                 != 0);
