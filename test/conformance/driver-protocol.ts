@@ -217,7 +217,7 @@ export interface Deposit extends Place {
   readonly shape: 'older' | 'newer';
 }
 
-/** These come one at a time. */
+/** A command of the family `values`. */
 export type ValueQuestion = (NamedValue | Deposit) & {
   /** Only for Python's driver: declare the types as models, and not as dataclasses. */
   readonly variant?: 'pydantic';

@@ -84,14 +84,16 @@ async function read(
   for (const name of NAMES) {
     const { spellings, remedy } = SAMPLES[name];
     const source = spellings === undefined ? remedy : name;
-    for (const message of written.filter((one) => one.name === source)) {
+    const messages = written.filter((one) => one.name === source);
+    const reads = messages.map(async (message) => {
       const action = `${party.name} reads ${name} of ${message.writer}`;
       const answer = await party.ask({ op: 'readValue', topic, group: groupOf(message), name });
       exchange.reads++;
       if (!answer.ok) noteFailure(exchange, action, name, answer);
       else if (answer.equal) exchange.equalReads++;
       else exchange.faults.push(`${action} as ${answer.shown}`);
-    }
+    });
+    await Promise.all(reads);
   }
 }
 
