@@ -55,8 +55,8 @@ function nextResult({ stored, read, state, verdicts }: StateMerge): MergedState 
       throw new Error("the state's type does not read the new state as the step gave it");
     next = merge.next(isAlike ? 0 : Infinity);
   }
-  const { json = '', isLast } = next.done === true ? { json: next.value, isLast: true } : next.value;
-  return { state: Buffer.from(json), last: isLast, problem: '' };
+  const json = next.done === true ? next.value : next.value.json();
+  return { state: Buffer.from(json ?? ''), last: next.done === true || next.value.isLast, problem: '' };
 }
 
 function checkJson({ stored, read, state }: StateMerge): void {

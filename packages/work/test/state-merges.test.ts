@@ -66,6 +66,14 @@ describe('a list without ids', () => {
     ['changes and removes', (list) => [list.shift(), list[0].n++]],
     ['changes and inserts', (list) => [list[1].n++, list.splice(1, 0, fresh)]],
     ['shifts and appends', (list) => [list.shift(), list.push(fresh)]],
+    [
+      'removes, and appends a line with the same number',
+      (list) => [list.splice(1, 1), list.push({ sku: 'D', n: 2 })],
+    ],
+    [
+      'gives each line an id',
+      (list) => list.map((line: State, at: number) => Object.assign(line, { id: at + 1 })),
+    ],
     ['reorders', (list) => list.reverse()],
     ['reorders and appends', (list) => [list.reverse(), list.push(fresh)]],
   ])('keeps the field of each line if the step %s', (_what, change) => expectKept(lines, change));
@@ -73,9 +81,31 @@ describe('a list without ids', () => {
   it.each<[string, unknown, (list: State) => unknown]>([
     ['reorders and changes', lines, (list) => [list.reverse(), list[0].n++]],
     ['moves a changed line to the end', lines, (list) => list.push({ ...list.splice(1, 1)[0], n: 50 })],
+    ['puts another line in place of the last', lines, (list) => [list.pop(), list.push({ sku: 'D', n: 9 })]],
+    [
+      'might have counted up or shifted',
+      [1, 2, 3, 4].map((n) => ({ n, paid: false, x: n })),
+      (list) => list.map((line: State) => line.n++),
+    ],
+    [
+      'removes and renumbers',
+      [1, 2, 3].map((n) => ({ n, product: 11 * n, x: n })),
+      (list) => [list.shift(), list.map((line: State) => line.n--)],
+    ],
     ['removes one of two equal lines', [1, 2].map((x) => ({ n: 0, x })), (list) => list.pop()],
   ])('fails with the path if the step %s', (_what, stored, change) => {
     expect(() => after(stored, change)).toThrow(/the stored field \[\d\]\.x would be lost/);
+  });
+
+  it('keeps the field of a line whose numbers all change', () => {
+    expectKept(
+      [1, 3].map((n) => ({ n, total: 5 * n, x: n })),
+      ([line]) => Object.assign(line, { n: 2, total: 10 }),
+    );
+  });
+
+  it('keeps the field of a record whose id was 0', () => {
+    expectKept({ a: { id: 0, x: 1 }, b: [{ id: 0, n: 1, x: 2 }] }, ({ a, b }) => [a.id++, b[0].id++]);
   });
 
   it('never fails if the type knows all fields of its lines', () => {
@@ -86,6 +116,11 @@ describe('a list without ids', () => {
 describe('a record that moves', () => {
   it.each<[string, unknown, (state: State) => unknown]>([
     ['by its id', { a: [{ id: 1, n: 1, x: 7 }], b: [] }, ({ a, b }) => b.push({ ...a.pop(), n: 2 })],
+    [
+      'by the ID of Go',
+      { a: { ID: 1, x: 7 }, b: { ID: 2, x: 8 } },
+      (state) => Object.assign(state, { a: state.b, b: state.a }),
+    ],
     ['unchanged', { a: [{ n: 1, x: 7 }], b: [] }, ({ a, b }) => b.push(a.pop())],
     ['to a field', { a: { n: 1, x: 7 }, b: null }, (state) => Object.assign(state, { a: null, b: state.a })],
     [
@@ -101,6 +136,31 @@ describe('a record that moves', () => {
       'with a successor',
       { a: { n: 1, x: 7 }, b: [] },
       (state) => [state.b.push(state.a), Object.assign(state, { a: { n: 2 } })],
+    ],
+    [
+      'onto another record',
+      { a: { card: 'A', x: 7 }, b: { card: 'B' } },
+      (state) => Object.assign(state, { a: null, b: state.a }),
+    ],
+    [
+      'with a new status',
+      { a: ['new', 'paid'].map((status) => ({ sku: 'A', status, x: 7 })), b: [] },
+      ({ a, b }) => b.push({ ...a.pop(), status: 'done' }),
+    ],
+    [
+      'in a swap',
+      { a: { card: 'A', x: 7 }, b: { card: 'B' } },
+      (state) => Object.assign(state, { a: state.b, b: state.a }),
+    ],
+    [
+      'changed, beside a twin',
+      { a: [1, 2].map((n) => ({ sku: 'A', n, paid: 0, x: n })), b: [] },
+      ({ a, b }) => b.push({ ...a.pop(), paid: 1 }),
+    ],
+    [
+      'changed, to another key',
+      { a: { ann: { sku: 'A', n: 1, x: 7 } } },
+      (state) => Object.assign(state, { a: { bob: { sku: 'A', n: 2 } } }),
     ],
     [
       'to another key',
@@ -232,6 +292,13 @@ it('refuses a request beyond its limits', () => {
   });
   for (const merges of [Array(257).fill(of(1)), Array(9).fill(of(65_536))])
     expect(() => mergeStates({ merges })).toThrow('the limits are');
+});
+
+it('refuses copies of a record whose stored fields would make the state huge', () => {
+  const stored = { a: [{ n: 1, x: 'x'.repeat(30_000) }], b: [] };
+  expect(() => after(stored, ({ a, b }) => b.push(...Array(2_000).fill(a.pop())))).toThrow(
+    'over 65536 bytes',
+  );
 });
 
 it('merges states of any depth', () => {

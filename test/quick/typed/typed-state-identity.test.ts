@@ -160,6 +160,32 @@ describe('an untouched value', () => {
   });
 });
 
+describe('an output of a class', () => {
+  const Fields = z.object({ holds: z.record(s, n), lines: z.array(z.object({ id: n })) });
+  const stored = { holds: { a: 1, b: 2 }, lines: [{ id: 1, x: 7 }] };
+  const given = { holds: { b: 2 }, lines: [{ id: 1 }, { id: 2 }] };
+
+  it('shows through its public fields what the schema has read', async () => {
+    class Account {
+      get total(): number {
+        return 0;
+      }
+    }
+    const schema = Fields.transform((fields) => Object.assign(new Account(), fields));
+    expect(await stateAfter(schema, stored, () => given)).toEqual({
+      holds: { b: 2 },
+      lines: [{ id: 1, x: 7 }, { id: 2 }],
+    });
+  });
+
+  it('fails the step if it shows nothing, and the new state lacks a stored field', async () => {
+    const schema = z.object({ inner: Fields.transform(() => new WeakSet()) });
+    await expect(stateAfter(schema, { inner: stored }, () => ({ inner: given }))).rejects.toThrow(
+      'stored field inner',
+    );
+  });
+});
+
 describe('a removal', () => {
   it('is not undone by the stored value of an object that the schema has renamed', async () => {
     const user = z.union([z.object({ a_b: n }).transform((one) => ({ aB: one.a_b })), z.object({ aB: n })]);

@@ -101,11 +101,20 @@ describe.each([
   });
 
   it('set refuses a field that the schema lacks', async () => {
-    const { state, reasons } = await twoSteps(z.object({ n }), { n: 1 }, (step) =>
+    const { state, reasons } = await twoSteps(z.object({ n, on: n.default(1) }), { n: 1 }, (step) =>
       step.set({ n: 2, bonus: true }),
     );
     expect(state).toBeUndefined();
     expect(reasons).toContain('bonus: the schema lacks this field');
+  });
+
+  it.each([
+    ['converts', z.object({ c: n.prefault(500).transform((cents) => cents / 100) })],
+    ['makes a Set of', z.object({}).transform(() => ({ all: new Set([1]) }))],
+    ['computes, and refuses', z.strictObject({}).transform(() => ({ total: 1 }))],
+  ])('a step that only reads stores no value that the schema %s', async (_what, schema) => {
+    const { state, reasons } = await twoSteps(schema, {}, (step) => step.state);
+    expect([state || undefined, reasons]).toEqual([undefined, '']);
   });
 
   it('a step that only reads stores the default that it has seen', async () => {

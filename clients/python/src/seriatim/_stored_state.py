@@ -69,7 +69,7 @@ class Merge:
         """Empty: the merge goes on. Raises INVALID_MESSAGE if a stored field would be lost."""
         require(not result.problem, result.problem, "INVALID_MESSAGE")
         merged = result.state
-        verdict = merged == self._state or self._reads_alike(merged)
+        verdict = (result.last and merged == self._state) or self._reads_alike(merged)
         if verdict and result.last:
             return merged
         self.request.verdicts.append(verdict)

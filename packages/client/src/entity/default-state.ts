@@ -1,6 +1,6 @@
+import { andThen, type Eventually, orElse } from '../typed/eventually.ts';
 import { writeValue } from '../typed/json-value.ts';
 import type { SchemaResult, StandardSchema } from '../typed/standard-schema.ts';
-import { andThen, type Eventually, orElse } from './eventually.ts';
 import { plainCopy } from './plain-copy.ts';
 
 /** A default that varies among a few values, such as a test group, shows that within these. */

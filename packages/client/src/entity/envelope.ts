@@ -1,10 +1,10 @@
 /** The JSON of an entity's messages and replies. `docs/build/entities.md` describes it. */
 import type { Buffer } from 'node:buffer';
 import type { StoredMessage } from '../contracts/record.ts';
+import { andThen } from '../typed/eventually.ts';
 import { fieldOf, type ParsedValue, parseValue, readValue } from '../typed/json-value.ts';
 import { ANY_JSON } from '../typed/schema-check.ts';
 import type { SchemaResult, StandardSchema } from '../typed/standard-schema.ts';
-import { andThen } from './eventually.ts';
 import { Refusal } from './refusal.ts';
 
 /** The name of every entity's subscription. */

@@ -7,9 +7,9 @@ import { describeIssues, writeValue } from '../typed/json-value.ts';
 import type { StandardSchema } from '../typed/standard-schema.ts';
 import type { TypedTopic } from '../typed/typed-topic.ts';
 import type { CheckedMethod } from './definition.ts';
-import { headersFor } from './dropped-fields.ts';
 import type { EntityCluster } from './entity-cluster.ts';
 import { ENTITY_SUBSCRIPTION, inputIn, type ReplyEnvelope, refusalIn, replySchema } from './envelope.ts';
+import { headersFor } from './ignored-fields.ts';
 import { invalidInput, readInput, sortedInput } from './method-input.ts';
 import { Refusal } from './refusal.ts';
 

@@ -1,9 +1,9 @@
 import { reasonOf } from '../contracts/reason.ts';
+import { droppedFields, type Fields } from '../typed/dropped-fields.ts';
+import { andThen, type Eventually, orElse } from '../typed/eventually.ts';
 import { describeIssues, type ParsedValue, validateValue } from '../typed/json-value.ts';
 import type { SchemaResult } from '../typed/standard-schema.ts';
 import type { CheckedMethod } from './definition.ts';
-import { droppedFields, type Fields } from './dropped-fields.ts';
-import { andThen, type Eventually, orElse } from './eventually.ts';
 import { plainCopy } from './plain-copy.ts';
 import { Refusal } from './refusal.ts';
 

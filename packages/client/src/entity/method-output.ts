@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
+import { andThen, type Eventually, orElse } from '../typed/eventually.ts';
 import { fieldOf, fitting, isInstance, parseValue, validateValue, writeValue } from '../typed/json-value.ts';
 import type { StandardSchema } from '../typed/standard-schema.ts';
-import { andThen, type Eventually, orElse } from './eventually.ts';
 
 /**
  * The reply for a handler's output. It includes the defaults that the schema adds, because each

@@ -2,6 +2,7 @@ import type { DeliveredMessage } from '../consumer/delivery.ts';
 import type { OpenStep } from '../consumer/steps/open-step.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { isError } from '../contracts/reason.ts';
+import { andThen, type Eventually, orElse } from '../typed/eventually.ts';
 import { describeIssues, readValue } from '../typed/json-value.ts';
 import type { SchemaResult } from '../typed/standard-schema.ts';
 import { StepState } from '../typed/state/step-state.ts';
@@ -11,7 +12,6 @@ import type { CheckedDefinition, ServedMethod } from './definition.ts';
 import { DeployWaits } from './deploy-waits.ts';
 import type { EntitySetup } from './entity-setup.ts';
 import type { Envelope } from './envelope.ts';
-import { andThen, type Eventually, orElse } from './eventually.ts';
 import { MethodEffects } from './method-effects.ts';
 import { MutableState } from './mutable-state.ts';
 import { Self } from './self.ts';
@@ -74,7 +74,7 @@ export class MethodRunner {
   #stateOf({ message, step }: EntityRequest): Eventually<MutableState> {
     const schema = this.#definition.state;
     const mutable = (value: unknown, unstoredJson?: string | null): MutableState =>
-      new MutableState(new StepState(step, schema, value, true), value, unstoredJson);
+      new MutableState(new StepState(step, schema, value), value, unstoredJson);
     if (step.sharedState.length === 0)
       return andThen(defaultState(schema), ({ value }) => mutable(value, this.#constantDefault));
     const reading = orElse<SchemaResult<unknown>>(

@@ -1,6 +1,6 @@
+import type { Eventually } from '../typed/eventually.ts';
 import { writeValue } from '../typed/json-value.ts';
 import type { StepState } from '../typed/state/step-state.ts';
-import type { Eventually } from './eventually.ts';
 
 /** A state that a handler can change in place. The next method sees it as this one has left it. */
 export class MutableState {

@@ -1,5 +1,5 @@
 import { isInstance } from '../typed/json-value.ts';
-import { DEPTH_MAX } from '../typed/state/json-tree.ts';
+import { DEPTH_MAX } from '../typed/schema-output.ts';
 
 /** Copies arrays and plain objects, and shares instances. Throws if they nest too deeply. */
 export function plainCopy(value: unknown, fields: 'sorted' | 'as given', depth = 0): unknown {

@@ -3,7 +3,7 @@ import { Buffer } from 'node:buffer';
 import { invalidArgument } from '../contracts/arguments.ts';
 import { describeIssues, jsonText, writeValue } from '../typed/json-value.ts';
 import { markLongNumbers, NUMBER_MARK, offersFor, Placeholder } from '../typed/long-numbers.ts';
-import { DEPTH_MAX } from '../typed/state/json-tree.ts';
+import { DEPTH_MAX } from '../typed/schema-output.ts';
 import { HttpFailure, invalidRequest, serverFault } from './http-failure.ts';
 
 type Chunks = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;

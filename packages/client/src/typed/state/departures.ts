@@ -1,5 +1,5 @@
 import { containersOf, contentOf, hasOtherId, idOf, isSame, type JsonTree, placesBy } from './json-tree.ts';
-import { uniqueValuesOf, valueKey } from './list-alignment.ts';
+import { hasSameTexts, sharedValues, uniqueValuesOf, valueKey } from './list-alignment.ts';
 import type { Origins } from './origins.ts';
 import type { SameObjects } from './same-objects.ts';
 
@@ -17,8 +17,8 @@ interface Place {
   readonly key: string;
 }
 
-/** So many kinds of records are compared with each arrival. */
-const KINDS_MAX = 32;
+/** So many records, or kinds of them, are compared with each arrival. */
+const COMPARED_MAX = 32;
 
 /**
  * The records that hide a stored field, and have left their places. Such a record has moved if an
@@ -34,7 +34,9 @@ export class Departures {
   readonly #byId: Map<string, number[]>;
   readonly #byContent: Map<string, number[]>;
   readonly #kinds: JsonTree[];
-  /** By their content: records without an id that count as changed, but might have been replaced. */
+  /** Records without an id that count as changed, but might have been replaced. */
+  readonly #replaceable: JsonTree[];
+  /** Those of them that hide something, by their content. */
   readonly #changed = new Map<string, JsonTree>();
   #places: Map<JsonTree, Place> | undefined;
   #values: ReturnType<typeof uniqueValuesOf> | undefined;
@@ -60,11 +62,15 @@ export class Departures {
     this.#byContent = placesBy(this.#departed, contentOf);
     const inner = hiding.filter(({ shape }) => shape === 'object');
     const kinds = new Map(inner.map((read) => [`${[...read.parts.keys()]}`, read]));
-    this.#kinds = [...kinds.values()].slice(0, KINDS_MAX);
-    for (const read of inner) {
-      const isChanged = !isSame(read, successors.get(read) ?? read);
-      if (isChanged && idOf(read) === undefined) this.#changed.set(contentOf(read), read);
-    }
+    this.#kinds = [...kinds.values()].slice(0, COMPARED_MAX);
+    this.#replaceable = [...successors]
+      .filter(
+        ([read, now]) =>
+          read.shape === 'object' && read !== root && !objects.isGiven(read) && !isSame(read, now),
+      )
+      .flatMap(([read]) => (idOf(read) === undefined ? read : []));
+    for (const read of this.#replaceable)
+      if (origins.hiddenIn(read)) this.#changed.set(contentOf(read), read);
   }
 
   /** The record that has moved there. */
@@ -74,10 +80,8 @@ export class Departures {
     if (identified !== undefined && isSameKind(identified, now)) return identified;
     if (isInNewRecord) return undefined;
 
-    // Within one list, the alignment has decided.
     const changed = this.#changed.get(contentOf(now));
-    if (changed && (newIn?.shape !== 'array' || this.#placeOf(changed).parent !== newIn))
-      this.#origins.refuseLoss(changed);
+    if (changed && !this.#isInListWith(changed, newIn)) this.#origins.refuseLoss(changed);
     const places = this.#byContent.get(contentOf(now)) ?? [];
     const read = this.#departed[places[0] ?? -1];
     if (read === undefined) return undefined;
@@ -97,30 +101,64 @@ export class Departures {
     return now.shape === 'object' && this.#kinds.some((read) => isSameKind(read, now));
   }
 
-  /** After all matches. A stranger with the name or number of a lost record might be a copy of it. */
+  /** After all matches. A stranger that resembles a lost record might be a changed copy of it. */
   checkStranger({ now, newIn, isInNewRecord }: Arrival): void {
-    if (isInNewRecord || this.#departed.length === 0) return;
+    if (isInNewRecord || now.shape !== 'object' || this.#departed.length === 0) return;
     this.#records ??= containersOf(this.#root);
     this.#values ??= uniqueValuesOf(this.#records);
-    for (const [name, { text }] of now.parts) {
-      const read = this.#records[this.#values.get(valueKey(name, text))?.at ?? -1];
+    const [records, values] = [this.#records, this.#values];
+    const namesakes = Array.from(
+      now.parts,
+      ([name, { text }]) => records[values.get(valueKey(name, text))?.at ?? -1],
+    );
+    for (const read of [...namesakes, ...this.#departed.slice(0, COMPARED_MAX)]) {
       if (read === undefined || read === this.#root || this.#successors.has(read) || hasOtherId(read, now))
         continue;
-      // The keys of a map tell its entries apart.
-      const isOtherEntry = newIn?.shape === 'object' && this.#placeOf(read).parent === newIn;
-      if (isSameKind(read, now) && !isOtherEntry) this.#origins.refuseLoss(read);
+      if (!isSameKind(read, now)) continue;
+      // Removing and adding is ordinary within one list or map. Between two, it is mostly a move.
+      const isBeside = this.#placeOf(read).parent === newIn;
+      if (isBeside ? resembles(read, now, values) : sharedValues(read, now) > 0)
+        this.#origins.refuseLoss(read);
     }
   }
 
-  /** Not for the root. */
+  /** After all matches. A record that has become equal to another one might be that one. */
+  checkChanged(): void {
+    for (const read of this.#replaceable) {
+      const now = this.#successors.get(read) as JsonTree;
+      const departed = this.#departed[this.#byContent.get(contentOf(now))?.[0] ?? -1];
+      // Two counters can easily take each other's numbers.
+      const other = departed ?? (hasSameTexts(read, now) ? undefined : this.#changed.get(contentOf(now)));
+      if (other === undefined || this.#isInListWith(read, this.#placeOf(other).parent)) continue;
+      this.#origins.refuseLoss(other);
+    }
+  }
+
+  /** Within one list, the alignment has decided. */
+  #isInListWith(read: JsonTree, parent: JsonTree | undefined): boolean {
+    return parent?.shape === 'array' && this.#placeOf(read).parent === parent;
+  }
+
   #placeOf(read: JsonTree): Place {
     this.#places ??= new Map(
       containersOf(this.#root).flatMap((parent) =>
         Array.from(parent.parts, ([key, part]) => [part, { parent, key }]),
       ),
     );
-    return this.#places.get(read) as Place;
+    return this.#places.get(read) ?? { parent: this.#root, key: '' };
   }
+}
+
+/** Texts that only `read` had decide. Without any, a number that only it had, or most of its values. */
+function resembles(read: JsonTree, now: JsonTree, unique: ReturnType<typeof uniqueValuesOf>): boolean {
+  const fields = Array.from(read.parts, ([name, part]) => ({
+    isShared: isSame(part, now.parts.get(name) ?? now),
+    value: unique.get(valueKey(name, part.text)),
+  }));
+  const names = fields.filter(({ value }) => value?.isText);
+  if (names.length > 0) return names.some(({ isShared }) => isShared);
+  const shared = fields.filter(({ isShared }) => isShared);
+  return 2 * shared.length > fields.length || shared.some(({ value }) => value !== undefined);
 }
 
 /** Records of different kinds can share an id or a value, but hardly most of their fields. */

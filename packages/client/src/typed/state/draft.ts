@@ -1,7 +1,12 @@
+import { STATE_BYTES_MAX } from '@seriatim/protocol';
+import { SeriatimError } from '../../contracts/error.ts';
 import { type Conversion, conversionOf, nameOf } from './conversion.ts';
 import { isSame, type JsonTree } from './json-tree.ts';
 import { Matches } from './matches.ts';
 import { Origins, type Reading } from './origins.ts';
+
+/** A trial can have old fields that the result lacks. */
+const LENGTH_MAX = 2 * STATE_BYTES_MAX;
 
 /**
  * Something stored that the new state can keep: a field that the type does not write, or the stored
@@ -75,6 +80,12 @@ export class Draft {
     const texts =
       now.shape === 'object' ? this.#fields(now, read, own) : this.#elements(now, own, record, name);
     if (texts.includes(undefined)) return undefined;
+    // Each copy of a record gets its stored fields, so the text could become huge.
+    if (texts.reduce((sum, text) => sum + (text?.length ?? 0), 0) > LENGTH_MAX)
+      throw new SeriatimError(
+        'MESSAGE_TOO_LARGE',
+        `the state with its stored fields has over ${STATE_BYTES_MAX} bytes`,
+      );
     return now.shape === 'object' ? `{${texts}}` : `[${texts}]`;
   }
 
@@ -83,8 +94,9 @@ export class Draft {
     const links = read && this.#origins.open(read);
     const respelled = new Set<string>();
     const texts = Array.from(now.parts, ([key, part]) => {
-      // A type can leave out an object whose own fields are all empty.
-      const json = this.#write(part, record, key, read?.parts.has(key) ? undefined : stored?.parts.get(key));
+      // A type of another client can leave out an object whose own fields are all empty.
+      const isUnread = now.source === undefined && !read?.parts.has(key);
+      const json = this.#write(part, record, key, isUnread ? stored?.parts.get(key) : undefined);
       const storedKey = (stored && this.#origins.storedKeyOf(read?.parts.get(key))) ?? key;
       const isRespelled = storedKey !== key && nameOf(storedKey) === nameOf(key) && !now.parts.has(storedKey);
       if (isRespelled && this.#has('spelling', record, null)) respelled.add(storedKey);

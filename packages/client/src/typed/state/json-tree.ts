@@ -1,3 +1,4 @@
+import { DEPTH_MAX } from '../schema-output.ts';
 import { endOfValue } from './json-scan.ts';
 
 /** A state, or a part of one, as the merge sees it. */
@@ -13,18 +14,15 @@ export interface JsonTree {
   readonly source?: object;
   /** The fields that the handler has given as `undefined`. */
   readonly omitted?: ReadonlySet<string>;
-  /** True for a Map or a Set, which has parts, but no JSON. */
+  /** True for a Map, a Set or an instance that has parts, but no JSON. */
   readonly isCollection?: boolean;
   /** Belongs to {@link contentOf}. */
   content?: string;
 }
 
-/** A deeper value counts as one leaf, so that no walk overflows the stack. */
-export const DEPTH_MAX = 200;
-
 export const NO_PARTS: ReadonlyMap<string, JsonTree> = new Map();
 
-/** It does not check `json`. Its parts are found on first use, because a merge skips most of them. */
+/** It does not check `json`. Its parts are found on first use. A value below `DEPTH_MAX` is one leaf. */
 export const parseTree = (json: string, depth = 0): JsonTree => new ParsedJson(json.trim(), depth);
 
 /** True for equal values, whatever the order of their fields. */
@@ -48,12 +46,17 @@ export function containersOf(tree: JsonTree, found: JsonTree[] = []): JsonTree[]
   return found;
 }
 
-/** The JSON of an object's field `id`, unless that is empty. */
+const ID_NAME = /"(?:id|ID)"/;
+/** What the languages write for an id that is not set yet. */
+const NO_IDS = new Set(['', 'null', '""', '0']);
+
+/** The JSON of an object's field `id`, or of Go's `ID`. */
 export function idOf(tree: JsonTree): string | undefined {
   // A look at the text costs less than finding its parts.
-  const mayHaveId = tree.shape === 'object' && (tree.source !== undefined || tree.json?.includes('"id"'));
-  const text = mayHaveId ? tree.parts.get('id')?.text : undefined;
-  return text === '' || text === 'null' || text === '""' ? undefined : text;
+  const mayHaveId = tree.shape === 'object' && (tree.source !== undefined || ID_NAME.test(tree.json ?? ''));
+  if (!mayHaveId) return undefined;
+  const text = (tree.parts.get('id') ?? tree.parts.get('ID'))?.text;
+  return text === undefined || NO_IDS.has(text) ? undefined : text;
 }
 
 /** True if both have an id, and these differ. */

@@ -40,7 +40,10 @@ function sharesContent(read: JsonTree, stored: JsonTree | undefined): boolean {
 export function linkElements(readList: JsonTree, storedList: JsonTree): Links {
   const [read, stored] = [[...readList.parts.values()], [...storedList.parts.values()]];
   const hasAll = read.length === stored.length;
-  if (hasAll && read.every((part, at) => agrees(part, stored[at])))
+  if (
+    hasAll &&
+    read.every((part, at) => isStoredWithout(part.json, stored[at]?.json) || agrees(part, stored[at]))
+  )
     return new Map(stored.map((part, at) => [part, read[at] as JsonTree]));
 
   const [readLeaves, storedLeaves] = [read.map((one) => leavesOf(one)), stored.map((one) => leavesOf(one))];
@@ -61,20 +64,23 @@ export function linkElements(readList: JsonTree, storedList: JsonTree): Links {
 
 /** True unless both have a value at the same place, and these differ. */
 function agrees(read: JsonTree, stored: JsonTree | undefined): boolean {
-  if (stored === undefined || isStoredWithout(read.json, stored.json)) return true;
+  if (stored === undefined || read.json === stored.json) return true;
   if (read.shape !== stored.shape || read.text !== stored.text) return false;
   for (const [key, part] of read.parts) if (!agrees(part, stored.parts.get(key))) return false;
   return true;
 }
 
 type Leaf = [path: string, text: string];
-/** Deeper values don't help to identify an element. The limit keeps the work linear. */
+/** Deeper values don't help to identify an element. The limits keep the work linear. */
 const LEAF_DEPTH_MAX = 4;
+const NAME_LENGTH_MAX = 32;
 
 function leavesOf(tree: JsonTree, path = '', depth = 0): Leaf[] {
   if (tree.shape === 'leaf') return [[path, tree.text]];
   if (depth === LEAF_DEPTH_MAX) return [];
-  return [...tree.parts].flatMap(([key, part]) => leavesOf(part, `${path}/${key}`, depth + 1));
+  return [...tree.parts].flatMap(([key, part]) =>
+    leavesOf(part, `${path}/${key.slice(0, NAME_LENGTH_MAX)}`, depth + 1),
+  );
 }
 
 /** The paths at which each read value is a stored one. */

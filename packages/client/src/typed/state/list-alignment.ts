@@ -33,8 +33,14 @@ export function align(lists: Lists, known: Places): Alignment {
   if (!canBeInPlace) return byValue;
   const lead = valuesExplained(lists, inPlace) - valuesExplained(lists, byValue.places);
   if (lead > 0) return { places: inPlace, doubtful: [] };
-  if (lead < 0) return byValue;
-  return { places: inPlace, doubtful: [...read.keys()].filter((at) => byValue.places[at] !== inPlace[at]) };
+  const places = lead < 0 ? byValue.places : inPlace;
+  const kept = new Set(places);
+  // Adding 1 to the numbers 1, 2, 3 looks like dropping the first and appending 4.
+  const mayBeComputed =
+    read.some((_, at) => !kept.has(at)) && read.every((part, at) => hasSameTexts(part, now[at]));
+  const differing =
+    lead === 0 || mayBeComputed ? [...read.keys()].filter((at) => byValue.places[at] !== inPlace[at]) : [];
+  return { places, doubtful: [...byValue.doubtful, ...differing] };
 }
 
 function valuesExplained({ read, now }: Lists, places: Places): number {
@@ -48,6 +54,12 @@ export function sharedValues(read: JsonTree | undefined, now: JsonTree | undefin
   let count = 0;
   for (const [key, part] of read.parts) count += sharedValues(part, now.parts.get(key));
   return count;
+}
+
+/** True if both have the same texts at the same places, whatever their numbers are. */
+export function hasSameTexts(read: JsonTree | undefined, now: JsonTree | undefined): boolean {
+  if (read?.shape === 'leaf') return read.text[0] !== '"' || read.text === now?.text;
+  return [...(read?.parts ?? [])].every(([key, part]) => hasSameTexts(part, now?.parts.get(key)));
 }
 
 type Pair = readonly [now: number, read: number];
@@ -94,20 +106,26 @@ class ValueAlignment {
     }
   }
 
-  /** The field that recognises most elements serves as their id. A text beats a number. */
+  /** The field that recognises most elements serves as their id. A number counts only without a text. */
   #pairByField(): void {
     const [read, now] = [this.#lists.read, this.#lists.now].map(uniqueValuesOf) as [Values, Values];
     const fields = new Map<string, { pairs: Pair[]; isText: boolean }>();
+    const named = new Set([...read.values()].flatMap(({ isText, at }) => (isText ? at : [])));
     for (const [value, { name, isText, at }] of now) {
       const place = read.get(value)?.at;
       if (place === undefined || this.#taken.has(place) || this.#places[at] !== undefined) continue;
+      if (!isText && named.has(place)) continue;
       if (fields.get(name)?.pairs.push([at, place]) === undefined)
         fields.set(name, { pairs: [[at, place]], isText });
     }
-    const [best] = [...fields.values()].sort(
-      (a, b) => b.pairs.length - a.pairs.length || +b.isText - +a.isText,
-    );
-    for (const pair of best?.pairs ?? []) this.#pair(pair);
+    const rank = ({ pairs, isText }: { pairs: Pair[]; isText: boolean }): number =>
+      2 * pairs.length + +isText;
+    const [best, ...others] = [...fields.values()].sort((a, b) => rank(b) - rank(a));
+    if (best === undefined) return;
+    for (const pair of best.pairs) this.#pair(pair);
+    // A line's number and its product can tell different stories.
+    for (const { pairs } of others.filter((other) => rank(other) === rank(best)))
+      for (const [at, place] of pairs) if (this.#places[at] !== place) this.#doubtful.push(place);
   }
 
   #pairBetweenNeighbours(): void {

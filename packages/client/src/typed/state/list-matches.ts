@@ -29,11 +29,24 @@ export function matchElements(
     const own = read[places[at] ?? -1];
     if (own === undefined || known[at] !== undefined) return own;
     if (hasOtherId(own, part)) return undefined;
-    const isAllNew = own.shape === 'object' && own.parts.size > 1 && sharedValues(own, part) === 0;
-    if (isSame(own, part) ? mayBeInput && origins.hiddenIn(own)?.hasNumber : isAllNew)
-      origins.refuseLoss(own);
+    const isUnclear = isSame(own, part)
+      ? mayBeInput && origins.hiddenIn(own)?.hasNumber
+      : mayBeAnother(own, part, own === read.at(-1));
+    if (isUnclear) origins.refuseLoss(own);
     return own;
   });
+}
+
+/**
+ * True if too little is left of a record to tell a change from a replacement. The last record needs
+ * more evidence, because removing it and appending another one is an ordinary step.
+ */
+function mayBeAnother(read: JsonTree, now: JsonTree, isLast: boolean): boolean {
+  if (read.shape !== 'object') return false;
+  const texts = [...read.parts].filter(([, { text }]) => text[0] === '"' && text !== '""');
+  const sharesNothing = read.parts.size > 1 && sharedValues(read, now) === 0;
+  if (texts.length === 0) return isLast && sharesNothing;
+  return sharesNothing || (isLast && texts.every(([key, { text }]) => now.parts.get(key)?.text !== text));
 }
 
 /** The places that objects and ids tell for certain, and the elements that they leave open. */
@@ -44,8 +57,11 @@ function identify(
 ): { lists: Lists; known: Places } {
   const readPlaces = new Map(read.map((part, at) => [part, at]));
   const [readIds, nowIds] = [placesBy(read, idOf), placesBy(now, idOf)];
+  const hasNoId = read.some((part) => idOf(part) === undefined);
   const hasId = (part: JsonTree): boolean => {
     const id = idOf(part);
+    // A record can get its first id in this step.
+    if (id !== undefined && !readIds.has(id) && hasNoId) return false;
     return id !== undefined && (readIds.get(id)?.length ?? 0) < 2 && (nowIds.get(id)?.length ?? 0) < 2;
   };
   const known = now.map((part) => {

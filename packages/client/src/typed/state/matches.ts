@@ -40,7 +40,7 @@ export class Matches {
     this.#followsRecords = isWrapped || readings.length > 1 || inner.some((read) => origins.differs(read));
     // A group has only one state, so another `id` does not make it a new record.
     this.#match(now, this.#objects.readOf(now) ?? this.#root);
-    if (this.#arrivals.length > 0 && this.#followsRecords) this.#findMoved();
+    if (this.#followsRecords) this.#findMoved();
   }
 
   readOf(now: JsonTree): JsonTree | undefined {
@@ -61,6 +61,7 @@ export class Matches {
     this.#matches.set(now, read);
     this.#successors.set(read, now);
     if (now.shape === 'leaf') return;
+    if (this.#isFolded(read) && lacksField(now, this.#origins.storedOf(read))) this.#origins.refuseLoss(read);
     const differs = this.#origins.differs(read);
     // An equal text can have other objects in it.
     const isUnchanged = now.json === read.json && now.source === undefined;
@@ -72,6 +73,13 @@ export class Matches {
     )
       this.#intact.add(read);
     else if (differs || (this.#followsRecords && !isUnchanged)) this.#open(now, read);
+  }
+
+  /** The type has made one value of an object, so nothing shows which of its fields it knows. */
+  #isFolded(read: JsonTree): boolean {
+    return (
+      read.shape === 'leaf' && read.text !== 'null' && (this.#origins.storedOf(read)?.parts.size ?? 0) > 0
+    );
   }
 
   #open(now: JsonTree, read: JsonTree): void {
@@ -92,10 +100,12 @@ export class Matches {
   #matchFields(nowObject: JsonTree, readObject: JsonTree): void {
     for (const [key, now] of nowObject.parts) {
       const read = readObject.parts.get(key);
-      const isOther =
-        read !== undefined && (hasOtherId(read, now) || (read.shape === 'leaf') !== (now.shape === 'leaf'));
-      if (read === undefined || isOther || this.#objects.readOf(now)) {
+      if (read === undefined || hasOtherId(read, now) || this.#objects.readOf(now)) {
         this.#arrive({ now, newIn: read === undefined ? readObject : undefined });
+        continue;
+      }
+      if ((read.shape === 'leaf') !== (now.shape === 'leaf') && !this.#isFolded(read)) {
+        this.#arrive({ now });
         continue;
       }
       // The old object is somewhere else now. This one is a changed copy of it, or a stranger.
@@ -138,5 +148,9 @@ export class Matches {
       for (const part of now.parts.values()) this.#arrive({ now: part, isInNewRecord });
     }
     for (const stranger of strangers) departures.checkStranger(stranger);
+    departures.checkChanged();
   }
 }
+
+const lacksField = (now: JsonTree | undefined, stored: JsonTree | undefined): boolean =>
+  now === undefined || [...(stored?.parts ?? [])].some(([key, part]) => lacksField(now.parts.get(key), part));

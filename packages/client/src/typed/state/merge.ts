@@ -20,7 +20,8 @@ const SINGLE_VALUES_MAX = 32;
 
 /** A text that the type must read. */
 export interface Trial {
-  readonly json: string;
+  /** A node skips the trials of earlier calls, and never writes their texts. */
+  json(): string;
   /** It is the result, if the type reads it without a difference. */
   readonly isLast: boolean;
   /** It is the step's own value, with no more pieces than the type needs to read it. */
@@ -36,8 +37,8 @@ export type Merge<Result> = Generator<Trial, Result, number>;
 
 /**
  * Gives the JSON to store; undefined: JSON can't represent the state.
- * `now` follows the last of the `readings`. Without `keepsValues`, only
- * unknown fields stay. Throws INVALID_MESSAGE, with a path, if a stored field would be lost.
+ * `now` follows the last of the `readings`. Without `keepsValues`, only unknown fields stay.
+ * Throws INVALID_MESSAGE, with a path, if a stored field would be lost.
  */
 export function* mergeState(
   readings: readonly Reading[],
@@ -50,7 +51,7 @@ export function* mergeState(
   if (whole === undefined) return undefined;
   // The stored version 1 and the stored amount in euros read well together, but the step has given
   // version 2. So each converted value is tried without the others.
-  if (!quick.pieces.some(isValue) && (yield { json: whole, isLast: true }) === 0) return whole;
+  if (!quick.pieces.some(isValue) && (yield { json: () => whole, isLast: true }) === 0) return whole;
 
   const draft = new Draft(readings, now, keepsValues, false);
   draft.write(() => true);
@@ -60,7 +61,7 @@ export function* mergeState(
   const retyped = pieces.filter(({ isRetyped }) => isRetyped);
   if (!(yield* choice.tryBeginning([])) && (retyped.length === 0 || !(yield* choice.tryBeginning(retyped)))) {
     for (const json of new Set([whole, draft.write(() => true, true)]))
-      if (json !== undefined && (yield { json, isLast: true }) === 0) return json;
+      if (json !== undefined && (yield { json: () => json, isLast: true }) === 0) return json;
     throw refusal(draft, 'it does not read the new state as the step gave it');
   }
   const open = pieces.filter((piece) => isValue(piece) && !choice.has(piece));
@@ -70,14 +71,13 @@ export function* mergeState(
     pieces.filter((piece) => !isValue(piece)),
     true,
   );
-  return choice.json;
+  return choice.write();
 }
 
 const isValue = ({ type }: Piece): boolean => type === 'value' || type === 'number';
 
 /** The pieces that have proved harmless. */
 class Choice {
-  json = '';
   readonly #draft: Draft;
   #kept: ReadonlySet<Piece> = new Set();
   #differences = Infinity;
@@ -87,6 +87,10 @@ class Choice {
     this.#draft = draft;
   }
 
+  write(kept: ReadonlySet<Piece> = this.#kept): string | undefined {
+    return this.#draft.write((piece) => kept.has(piece));
+  }
+
   has(piece: Piece): boolean {
     return this.#kept.has(piece);
   }
@@ -94,9 +98,10 @@ class Choice {
   /** Later trials are compared with this one. */
   *tryBeginning(pieces: readonly Piece[]): Merge<boolean> {
     const kept = new Set(pieces);
-    const json = this.#draft.write((piece) => kept.has(piece));
+    const json = this.write(kept);
     if (json === undefined) return false;
-    [this.json, this.#kept, this.#differences] = [json, kept, yield { json, isLast: false, isBare: true }];
+    this.#kept = kept;
+    this.#differences = yield { json: () => json, isLast: false, isBare: true };
     return this.#differences < Infinity;
   }
 
@@ -111,12 +116,12 @@ class Choice {
   *tryAdding(pieces: readonly Piece[], isLast: boolean): Merge<boolean> {
     if (++this.#trials > TRIALS_MAX) throw refusal(this.#draft, 'it converts too many fields');
     const kept = new Set([...this.#kept, ...pieces]);
-    const json = this.#draft.write((piece) => kept.has(piece)) as string;
-    const differences = yield { json, isLast };
+    const differences = yield { json: () => this.write(kept) as string, isLast };
     // A computed number is stored as it is given, unless the type would compute it once more.
     const mustHelp = pieces.every(({ type }) => type === 'number');
     if (differences > this.#differences - (mustHelp ? 1 : 0)) return false;
-    [this.json, this.#kept, this.#differences] = [json, kept, differences];
+    this.#kept = kept;
+    this.#differences = differences;
     return true;
   }
 }

@@ -37,7 +37,8 @@ export function* checkedMerge(
   let misfit: SchemaResult<unknown> = plain;
   let next = merge.next();
   while (next.done !== true) {
-    const { json, isBare } = next.value;
+    const { isBare } = next.value;
+    const json = next.value.json();
     const result = yield json;
     if (isBare && (misfit.issues === undefined || result.issues === undefined)) misfit = result;
     let count = Infinity;

@@ -1,6 +1,6 @@
 import { isDate } from 'node:util/types';
 import { mayBeRounded } from '../long-numbers.ts';
-import { DEPTH_MAX } from './json-tree.ts';
+import { DEPTH_MAX } from '../schema-output.ts';
 
 /** All numbers but short whole ones. It can also match inside a string, which only costs time. */
 const UNUSUAL_NUMBER = /(?:^|[:,[\s])(-0|-?(?:\d{16}|\d+[.eE])[\d.eE+-]*)(?=[\s,\]}]|$)/g;

@@ -1,7 +1,8 @@
 import { isMap, isSet } from 'node:util/types';
 import { STATE_BYTES_MAX } from '@seriatim/protocol';
 import { writeValue } from '../json-value.ts';
-import { DEPTH_MAX, type JsonTree, NO_PARTS, parseTree } from './json-tree.ts';
+import { DEPTH_MAX } from '../schema-output.ts';
+import { type JsonTree, NO_PARTS, parseTree } from './json-tree.ts';
 
 /** No state has more values. A schema's output can, if it refers to the program's own objects. */
 const VALUES_MAX = STATE_BYTES_MAX;
@@ -30,6 +31,11 @@ class Walk {
       if (isPlain(value)) return this.#container(value, value);
     }
     const json = writeValue(value);
+    // Its public fields show what the schema has read. Its private ones might have changed.
+    if (json.issues !== undefined && hasFields(value) && depth < DEPTH_MAX) {
+      const fields = this.#container(value, value);
+      return { ...fields, json: undefined, isCollection: true, content: opaque().text };
+    }
     // A number that might be rounded can stay as it is stored.
     if (json.issues !== undefined) return opaque(typeof value === 'number' ? `${value}` : undefined);
     const tree = parseTree(json.value, depth);
@@ -71,6 +77,9 @@ const opaque = (text = `?${opaqueValues++}`): JsonTree => ({
   text,
   parts: NO_PARTS,
 });
+
+const hasFields = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !ArrayBuffer.isView(value) && Object.keys(value).length > 0;
 
 /** True for arrays and plain objects, also those of another realm, unless they write themselves. */
 function isPlain(value: object): boolean {

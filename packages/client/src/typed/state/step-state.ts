@@ -1,11 +1,13 @@
 import type { OpenStep } from '../../consumer/steps/open-step.ts';
 import { invalidArgument } from '../../contracts/arguments.ts';
-import { fitting, jsonText, readValue, writeValue } from '../json-value.ts';
+import { SeriatimError } from '../../contracts/error.ts';
+import { andThen, orElse } from '../eventually.ts';
+import { jsonText, readValue, writeValue } from '../json-value.ts';
 import type { SchemaResult, StandardSchema } from '../standard-schema.ts';
-import { droppedField } from './dropped-field.ts';
 import { isSame, type JsonTree, parseTree } from './json-tree.ts';
 import type { Reading } from './origins.ts';
 import { type Checked, checkedAlone, checkedMerge, type ReadBack } from './read-back.ts';
+import { checkReadable } from './readable-fields.ts';
 import { showsStored } from './shows.ts';
 import { snapshotOf } from './snapshot.ts';
 
@@ -22,7 +24,6 @@ const NONE: Current = { type: 'none' };
 export class StepState {
   readonly #step: OpenStep;
   readonly #schema: StandardSchema;
-  readonly #takesOutput: boolean;
   readonly #stored: Current;
   #current: Current;
   /** What `set` compares with: the state that the handler has read last, or else the stored one. */
@@ -35,15 +36,11 @@ export class StepState {
   #firstOutput: JsonTree | undefined;
   #wasRead = false;
 
-  /**
-   * `output` is what the schema has made of the step's stored state. With `takesOutput`, the handler
-   * gives states in the form of the schema's output, as an entity does.
-   */
-  constructor(step: OpenStep, schema: StandardSchema, output: unknown, takesOutput = false) {
+  /** `output` is what the schema has made of the step's stored state. */
+  constructor(step: OpenStep, schema: StandardSchema, output: unknown) {
     const json = step.sharedState;
     this.#step = step;
     this.#schema = schema;
-    this.#takesOutput = takesOutput;
     this.#stored = json.length === 0 ? NONE : { type: 'known', json, output };
     this.#current = this.#stored;
     this.#base = this.#stored;
@@ -93,24 +90,22 @@ export class StepState {
     if (!this.#wasRead || this.#current !== stored || stored.type !== 'known' || read === undefined) return;
     const reading = { stored: parseTree(jsonText(stored.json)), read };
     if (!addsField(reading)) return;
-    const texts = checkedMerge(
-      read.json === undefined ? writeValue(stored.output) : { value: read.json },
-      [reading],
-      read,
-      true,
-    );
-    const store = ({ json }: Checked): void => {
-      if (!isSame(parseTree(json), reading.stored)) this.#step.amend(json);
+    const texts = checkedMerge({ value: read.json ?? '' }, [reading], read, true);
+    const store = ({ json, output }: Checked): undefined => {
+      if (isSame(snapshotOf(output), read) && !isSame(parseTree(json), reading.stored))
+        this.#step.amend(json);
     };
-    const checked = this.#follow(texts, texts.next());
-    return checked instanceof Promise ? checked.then(store) : void store(checked);
+    // What the schema does not read back as it is, is something that it computes, and no default.
+    const skip = (error: unknown): undefined => {
+      if (!(error instanceof SeriatimError)) throw error;
+    };
+    return orElse(() => andThen(this.#follow(texts, texts.next()), store), skip);
   }
 
   #store(state: unknown, texts: ReadBack): Promise<void> | undefined {
     const first = texts.next();
-    const checked = this.#follow(texts, first);
+    const checked = andThen(this.#follow(texts, first), (one) => checkReadable(this.#schema, state, one));
     if (!(checked instanceof Promise)) {
-      this.#checkFields(state, checked);
       this.#step.set(checked.json);
       this.#current = { type: 'known', ...checked };
       return undefined;
@@ -119,7 +114,6 @@ export class StepState {
     const done = checked.then((late) => {
       // A later `set`, `replace` or `clear` counts instead.
       if (this.#current !== pending) return;
-      this.#checkFields(state, late);
       this.#step.amend(late.json);
     });
     // If the handler throws, nobody waits for it.
@@ -129,12 +123,6 @@ export class StepState {
     this.#step.set(first.value as string);
     this.#current = pending;
     return done;
-  }
-
-  #checkFields(state: unknown, { output }: Checked): void {
-    const path = droppedField(state, output, !this.#takesOutput);
-    const message = 'the schema lacks this field, so the next step would not see it';
-    if (path !== undefined) fitting({ issues: [{ path, message }] }, 'the state');
   }
 
   #forget(): void {

@@ -272,6 +272,18 @@ class UnknownFieldsTest {
     assertFalse(failure.contains("secret"), failure);
   }
 
+  record Aging(int n) {
+    public long getAge() {
+      return System.nanoTime();
+    }
+  }
+
+  @Test
+  void failsWithThePathIfTheTypeNeverWritesAStateAlike() {
+    String failure = set(JsonSerde.of(Aging.class), "{'n':1,'x':7}", new Aging(2));
+    assertTrue(failure.startsWith("INVALID_MESSAGE: the stored field x would be lost"), failure);
+  }
+
   @Test
   void bringsNothingBackThatTheTypeReads() {
     assertEquals(

@@ -72,7 +72,9 @@ public record StateCodec(Serializer<?> serializer, Deserializer<?> deserializer)
       if (!result.getProblem().isEmpty()) {
         throw new SeriatimException(ErrorCode.INVALID_MESSAGE, result.getProblem());
       }
-      boolean verdict = readsAlike(result.getState(), state);
+      // The step's own bytes are also a trial, which a type fails if it never reads alike.
+      boolean isOwn = result.getLast() && result.getState().equals(state);
+      boolean verdict = isOwn || readsAlike(result.getState(), state);
       if (verdict && result.getLast()) {
         return result.getState();
       }
@@ -87,9 +89,6 @@ public record StateCodec(Serializer<?> serializer, Deserializer<?> deserializer)
   }
 
   private boolean readsAlike(ByteString trial, ByteString state) {
-    if (trial.equals(state)) {
-      return true;
-    }
     try {
       ByteString found = reread(trial);
       return found != null && (found.equals(state) || found.equals(reread(state)));

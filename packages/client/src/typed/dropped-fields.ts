@@ -1,21 +1,13 @@
-/**
- * Finds the fields of an input that its schema drops. A sender names those of its own schema in a
- * header. If a worker drops any other field, the sender's schema is newer than the worker's.
- */
-import type { MessageContent } from '@seriatim/protocol';
-import type { StoredMessage } from '../contracts/record.ts';
-import { isInstance, type ParsedValue, parseValue, validateValue } from '../typed/json-value.ts';
-import type { StandardSchema } from '../typed/standard-schema.ts';
+/** Finds the fields of a value that its schema drops. */
 import { andThen, type Eventually, orElse } from './eventually.ts';
+import { isInstance, type ParsedValue, validateValue } from './json-value.ts';
+import type { StandardSchema } from './standard-schema.ts';
 
 /** Such as `{ lines: { 0: { note: true } } }`. It is never empty. */
 export type Fields = { readonly [key: string]: Fields | true };
 
 /** The fields of one object that were read, each with those that were read inside it. */
 type Reads = Map<string, Reads>;
-
-/** The broker does not compare headers, so a repeat with an id can have another one. */
-const IGNORED_FIELDS_HEADER = 'seriatim-ignored-fields';
 
 /**
  * `output` is what the schema has made of the input. If it lacks a field, the schema might have
@@ -39,29 +31,8 @@ export function droppedFields(
   return orElse(find, () => undefined);
 }
 
-/** The headers of a message whose sender's schema drops these fields. */
-export const headersFor = (dropped: Fields | undefined): MessageContent['headers'] =>
-  dropped && [{ name: IGNORED_FIELDS_HEADER, value: JSON.stringify(dropped) }];
-
-/** The path of a field that the worker drops, although the sender has not named it. */
-export function missedField(dropped: Fields | undefined, { headers }: StoredMessage): string[] | undefined {
-  if (dropped === undefined) return undefined;
-  const header = parseValue(headers.find(({ name }) => name === IGNORED_FIELDS_HEADER)?.value ?? '');
-  return firstOutside(dropped, header.issues === undefined ? header.value.value : undefined);
-}
-
-/** The path of the first of `fields` that `ignored` does not cover. */
-export function firstOutside(fields: Fields | true, ignored?: unknown): string[] | undefined {
-  if (ignored === true) return undefined;
-  if (fields === true) return [];
-  for (const [key, inner] of Object.entries(fields)) {
-    const path = firstOutside(inner, isObject(ignored) ? ignored[key] : undefined);
-    if (path !== undefined) return [key, ...path];
-  }
-  return undefined;
-}
-
-function hasAllFields(output: unknown, input: unknown): boolean {
+/** False if the schema may have dropped a field. It is much cheaper than {@link droppedFields}. */
+export function hasAllFields(output: unknown, input: unknown): boolean {
   if (!isObject(input) || output === input) return true;
   if (!isObject(output)) return false;
   return Object.keys(input).every(
@@ -109,5 +80,5 @@ function unreadFields(value: unknown, reads: Reads): Fields | undefined {
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
-const isObject = (value: unknown): value is Record<string, unknown> =>
+export const isObject = (value: unknown): value is Record<string, unknown> =>
   typeof value === 'object' && value !== null;
