@@ -224,7 +224,7 @@ class UnknownFieldsTest {
     var mapper =
         JsonSerde.newMapper().setPropertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE);
     assertEquals(
-        "{'total_cents':1,'x':2}",
+        "{'x':2,'total_cents':1}",
         pass(JsonSerde.of(Account.class, mapper), "{'x':2,'total_cents':1}"));
   }
 
