@@ -331,8 +331,11 @@ type WorkOpen struct {
 	// for the subscription's lease time, the worker counts as crashed. Without this field, the node
 	// relies on HTTP/2 pings, which a proxy might answer for a frozen worker.
 	AnswersHeartbeats bool `protobuf:"varint,7,opt,name=answers_heartbeats,json=answersHeartbeats,proto3" json:"answers_heartbeats,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Above 0: each task is a *batch* of up to this many messages of any groups, at most 10,000. See
+	// `Task.parts`. It excludes `messages_per_task` above 1, and a subscription with `steps`.
+	Batch         uint32 `protobuf:"varint,8,opt,name=batch,proto3" json:"batch,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *WorkOpen) Reset() {
@@ -412,6 +415,13 @@ func (x *WorkOpen) GetAnswersHeartbeats() bool {
 		return x.AnswersHeartbeats
 	}
 	return false
+}
+
+func (x *WorkOpen) GetBatch() uint32 {
+	if x != nil {
+		return x.Batch
+	}
+	return 0
 }
 
 // A response to the worker. A response that is empty, or has only `status`, is a *heartbeat*. The
@@ -579,8 +589,15 @@ type Task struct {
 	// Only in a task with steps ahead. A timer that is due by this time might have to be handled
 	// before the task's next message. For this check, count `after_ms` from the task's first message.
 	TimerHorizonMs uint64 `protobuf:"varint,16,opt,name=timer_horizon_ms,json=timerHorizonMs,proto3" json:"timer_horizon_ms,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Only with `WorkOpen.batch`; this task then has only `id` and `parts`. Each part has the next
+	// messages of another group, and no id. Pass all of them to one call of the handler, in this
+	// order, and answer once, without `done_messages` or progress. After FAILED, REJECTED or
+	// POSTPONED, the node sends each half as a new task, and applies the outcome only to a message
+	// that came alone. After NOT_STARTED or a loss, the messages come again without a failure.
+	// A node of 0.2.0 sends ordinary tasks instead. Treat each as a batch.
+	Parts         []*Task `protobuf:"bytes,17,rep,name=parts,proto3" json:"parts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
@@ -723,6 +740,13 @@ func (x *Task) GetTimerHorizonMs() uint64 {
 		return x.TimerHorizonMs
 	}
 	return 0
+}
+
+func (x *Task) GetParts() []*Task {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
 }
 
 // Tells a newer lease of a group from an older one. Compare the fields in their order. Another
@@ -927,7 +951,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x05slots\x18\x01 \x01(\rR\x05slots\"G\n" +
 	"\fTaskProgress\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x04R\x04task\x12#\n" +
-	"\rdone_messages\x18\x02 \x01(\rR\fdoneMessages\"\x81\x02\n" +
+	"\rdone_messages\x18\x02 \x01(\rR\fdoneMessages\"\x97\x02\n" +
 	"\bWorkOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x16\n" +
@@ -935,7 +959,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\vconcurrency\x18\x04 \x01(\rR\vconcurrency\x12*\n" +
 	"\x11messages_per_task\x18\x05 \x01(\rR\x0fmessagesPerTask\x12&\n" +
 	"\x0ftask_timeout_ms\x18\x06 \x01(\rR\rtaskTimeoutMs\x12-\n" +
-	"\x12answers_heartbeats\x18\a \x01(\bR\x11answersHeartbeats\"\xab\x01\n" +
+	"\x12answers_heartbeats\x18\a \x01(\bR\x11answersHeartbeats\x12\x14\n" +
+	"\x05batch\x18\b \x01(\rR\x05batch\"\xab\x01\n" +
 	"\fWorkResponse\x12'\n" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.seriatim.v1.TaskR\x05tasks\x12\x1d\n" +
 	"\n" +
@@ -945,7 +970,7 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\n" +
 	"WorkStatus\x12-\n" +
 	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\x12*\n" +
-	"\x11gives_steps_ahead\x18\x02 \x01(\bR\x0fgivesStepsAhead\"\xa0\x04\n" +
+	"\x11gives_steps_ahead\x18\x02 \x01(\bR\x0fgivesStepsAhead\"\xc9\x04\n" +
 	"\x04Task\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x120\n" +
@@ -963,7 +988,8 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x11can_keep_failures\x18\r \x01(\bR\x0fcanKeepFailures\x12,\n" +
 	"\x12can_postpone_whole\x18\x0e \x01(\bR\x10canPostponeWhole\x12(\n" +
 	"\x10can_share_timers\x18\x0f \x01(\bR\x0ecanShareTimers\x12(\n" +
-	"\x10timer_horizon_ms\x18\x10 \x01(\x04R\x0etimerHorizonMs\"\x7f\n" +
+	"\x10timer_horizon_ms\x18\x10 \x01(\x04R\x0etimerHorizonMs\x12'\n" +
+	"\x05parts\x18\x11 \x03(\v2\x11.seriatim.v1.TaskR\x05parts\"\x7f\n" +
 	"\fFencingToken\x12\x1e\n" +
 	"\n" +
 	"generation\x18\x01 \x01(\x04R\n" +
@@ -1031,15 +1057,16 @@ var file_seriatim_v1_work_proto_depIdxs = []int32{
 	6,  // 5: seriatim.v1.WorkResponse.status:type_name -> seriatim.v1.WorkStatus
 	10, // 6: seriatim.v1.Task.messages:type_name -> seriatim.v1.Message
 	8,  // 7: seriatim.v1.Task.token:type_name -> seriatim.v1.FencingToken
-	0,  // 8: seriatim.v1.TaskResult.outcome:type_name -> seriatim.v1.TaskOutcome
-	11, // 9: seriatim.v1.TaskResult.effects:type_name -> seriatim.v1.Effects
-	1,  // 10: seriatim.v1.Workers.Work:input_type -> seriatim.v1.WorkRequest
-	5,  // 11: seriatim.v1.Workers.Work:output_type -> seriatim.v1.WorkResponse
-	11, // [11:12] is the sub-list for method output_type
-	10, // [10:11] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	7,  // 8: seriatim.v1.Task.parts:type_name -> seriatim.v1.Task
+	0,  // 9: seriatim.v1.TaskResult.outcome:type_name -> seriatim.v1.TaskOutcome
+	11, // 10: seriatim.v1.TaskResult.effects:type_name -> seriatim.v1.Effects
+	1,  // 11: seriatim.v1.Workers.Work:input_type -> seriatim.v1.WorkRequest
+	5,  // 12: seriatim.v1.Workers.Work:output_type -> seriatim.v1.WorkResponse
+	12, // [12:13] is the sub-list for method output_type
+	11, // [11:12] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_work_proto_init() }

@@ -110,6 +110,8 @@ const OPTIONAL = new Set([
   'WorkRequest.takesStepsAhead',
   'WorkStatus.givesStepsAhead',
   'Task.timerHorizonMs',
+  'Task.parts',
+  'WorkOpen.batch',
   'WorkResponse.status',
   'FetchRequest.timeMs',
   'FetchRequest.afterSequence',

@@ -4411,6 +4411,11 @@ export interface WorkOpen {
    * relies on HTTP/2 pings, which a proxy might answer for a frozen worker.
    */
   readonly answersHeartbeats: boolean;
+  /**
+   * Above 0: each task is a *batch* of up to this many messages of any groups, at most 10,000. See
+   * `Task.parts`. It excludes `messages_per_task` above 1, and a subscription with `steps`.
+   */
+  readonly batch?: number;
 }
 
 /**
@@ -4480,6 +4485,15 @@ export interface Task {
    * before the task's next message. For this check, count `after_ms` from the task's first message.
    */
   readonly timerHorizonMs?: number;
+  /**
+   * Only with `WorkOpen.batch`; this task then has only `id` and `parts`. Each part has the next
+   * messages of another group, and no id. Pass all of them to one call of the handler, in this
+   * order, and answer once, without `done_messages` or progress. After FAILED, REJECTED or
+   * POSTPONED, the node sends each half as a new task, and applies the outcome only to a message
+   * that came alone. After NOT_STARTED or a loss, the messages come again without a failure. A node
+   * of 0.2.0 sends ordinary tasks instead. Treat each as a batch.
+   */
+  readonly parts?: readonly Task[];
 }
 
 /**

@@ -1017,6 +1017,7 @@ function writeWorkOpen(writer: WireWriter, from: Fields<WorkOpen>): void {
   writer.varintField(5, from.messagesPerTask ?? 0);
   writer.varintField(6, from.taskTimeoutMs ?? 0);
   writer.varintField(7, from.answersHeartbeats ? 1 : 0);
+  writer.varintField(8, from.batch ?? 0);
 }
 
 /** Reads WorkOpen. Throws a RangeError where the bytes are none. */
@@ -1028,6 +1029,7 @@ function readWorkOpen(reader: WireReader): WorkOpen {
   let messagesPerTask: number = 0;
   let taskTimeoutMs: number = 0;
   let answersHeartbeats: boolean = false;
+  let batch: number = 0;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -1038,10 +1040,11 @@ function readWorkOpen(reader: WireReader): WorkOpen {
       case 40: messagesPerTask = reader.varint(); break;
       case 48: taskTimeoutMs = reader.varint(); break;
       case 56: answersHeartbeats = reader.varint() !== 0; break;
+      case 64: batch = reader.varint(); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { topic, subscription, worker, concurrency, messagesPerTask, taskTimeoutMs, answersHeartbeats };
+  return { topic, subscription, worker, concurrency, messagesPerTask, taskTimeoutMs, answersHeartbeats, batch };
 }
 
 /** Appends the fields of WorkResponse. */
@@ -1115,6 +1118,7 @@ export function writeTask(writer: WireWriter, from: Fields<Task>): void {
   writer.varintField(14, from.canPostponeWhole ? 1 : 0);
   writer.varintField(15, from.canShareTimers ? 1 : 0);
   writer.varintField(16, from.timerHorizonMs ?? 0);
+  if (from.parts?.length) for (const one of from.parts) messageField(writer, 17, one, writeTask);
 }
 
 /** {@link Task} as read. */
@@ -1137,6 +1141,7 @@ export function readTask(reader: WireReader): DecodedTask {
   let canPostponeWhole: boolean = false;
   let canShareTimers: boolean = false;
   let timerHorizonMs: number = 0;
+  const parts: Task[] = [];
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -1164,10 +1169,11 @@ export function readTask(reader: WireReader): DecodedTask {
       case 112: canPostponeWhole = reader.varint() !== 0; break;
       case 120: canShareTimers = reader.varint() !== 0; break;
       case 128: timerHorizonMs = reader.varint(); break;
+      case 138: parts.push(readTask(innerReader(reader))); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, canKeepFailures, canPostponeWhole, canShareTimers, timerHorizonMs, bytes: reader.bytes, messageStarts, messageEnds };
+  return { id, group, sequences, offsets, timestampsMs, partition, attempt, token, state, canPark, canReply, canKeepFailures, canPostponeWhole, canShareTimers, timerHorizonMs, parts, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** Appends the fields of FencingToken. */

@@ -15,7 +15,7 @@ _sym_db = _symbol_database.Default()
 from seriatim.v1 import message_pb2 as seriatim_dot_v1_dot_message__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16seriatim/v1/work.proto\x12\x0bseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xee\x01\n\x0bWorkRequest\x12#\n\x04open\x18\x01 \x01(\x0b\x32\x15.seriatim.v1.WorkOpen\x12(\n\x07results\x18\x02 \x03(\x0b\x32\x17.seriatim.v1.TaskResult\x12\x0c\n\x04stop\x18\x03 \x01(\x08\x12%\n\x05slots\x18\x04 \x01(\x0b\x32\x16.seriatim.v1.WorkSlots\x12\x13\n\x0btakes_ahead\x18\x05 \x01(\x08\x12+\n\x08progress\x18\x06 \x03(\x0b\x32\x19.seriatim.v1.TaskProgress\x12\x19\n\x11takes_steps_ahead\x18\x07 \x01(\x08\"\x1a\n\tWorkSlots\x12\r\n\x05slots\x18\x01 \x01(\r\"3\n\x0cTaskProgress\x12\x0c\n\x04task\x18\x01 \x01(\x04\x12\x15\n\rdone_messages\x18\x02 \x01(\r\"\xa4\x01\n\x08WorkOpen\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x14\n\x0csubscription\x18\x02 \x01(\t\x12\x0e\n\x06worker\x18\x03 \x01(\t\x12\x13\n\x0b\x63oncurrency\x18\x04 \x01(\r\x12\x19\n\x11messages_per_task\x18\x05 \x01(\r\x12\x17\n\x0ftask_timeout_ms\x18\x06 \x01(\r\x12\x1a\n\x12\x61nswers_heartbeats\x18\x07 \x01(\x08\"\x84\x01\n\x0cWorkResponse\x12 \n\x05tasks\x18\x01 \x03(\x0b\x32\x11.seriatim.v1.Task\x12\x12\n\nlost_tasks\x18\x02 \x03(\x04\x12\x15\n\rextra_wait_ms\x18\x03 \x01(\r\x12\'\n\x06status\x18\x04 \x01(\x0b\x32\x17.seriatim.v1.WorkStatus\"C\n\nWorkStatus\x12\x1a\n\x12missing_partitions\x18\x01 \x03(\r\x12\x19\n\x11gives_steps_ahead\x18\x02 \x01(\x08\"\xf1\x02\n\x04Task\x12\n\n\x02id\x18\x01 \x01(\x04\x12\r\n\x05group\x18\x02 \x01(\t\x12&\n\x08messages\x18\x03 \x03(\x0b\x32\x14.seriatim.v1.Message\x12\x11\n\tsequences\x18\x04 \x03(\x04\x12\x0f\n\x07offsets\x18\x05 \x03(\x04\x12\x15\n\rtimestamps_ms\x18\x06 \x03(\x03\x12\x11\n\tpartition\x18\x07 \x01(\r\x12\x0f\n\x07\x61ttempt\x18\x08 \x01(\r\x12(\n\x05token\x18\t \x01(\x0b\x32\x19.seriatim.v1.FencingToken\x12\r\n\x05state\x18\n \x01(\x0c\x12\x10\n\x08\x63\x61n_park\x18\x0b \x01(\x08\x12\x11\n\tcan_reply\x18\x0c \x01(\x08\x12\x19\n\x11\x63\x61n_keep_failures\x18\r \x01(\x08\x12\x1a\n\x12\x63\x61n_postpone_whole\x18\x0e \x01(\x08\x12\x18\n\x10\x63\x61n_share_timers\x18\x0f \x01(\x08\x12\x18\n\x10timer_horizon_ms\x18\x10 \x01(\x04\"W\n\x0c\x46\x65ncingToken\x12\x12\n\ngeneration\x18\x01 \x01(\x04\x12\x13\n\x0broute_epoch\x18\x02 \x01(\x04\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12\x0f\n\x07\x63ounter\x18\x04 \x01(\x04\"\xd9\x01\n\nTaskResult\x12\x0c\n\x04task\x18\x01 \x01(\x04\x12)\n\x07outcome\x18\x02 \x01(\x0e\x32\x18.seriatim.v1.TaskOutcome\x12\x0e\n\x06reason\x18\x03 \x01(\t\x12\x15\n\rdone_messages\x18\x04 \x01(\r\x12\x13\n\x0bpostpone_ms\x18\x05 \x01(\r\x12%\n\x07\x65\x66\x66\x65\x63ts\x18\x06 \x01(\x0b\x32\x14.seriatim.v1.Effects\x12\x16\n\x0ekeeps_failures\x18\x07 \x01(\x08\x12\x17\n\x0fpostpones_whole\x18\x08 \x01(\x08*\xc9\x01\n\x0bTaskOutcome\x12\x1c\n\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n\x13TASK_OUTCOME_FAILED\x10\x02\x12\x19\n\x15TASK_OUTCOME_REJECTED\x10\x03\x12\x1a\n\x16TASK_OUTCOME_POSTPONED\x10\x04\x12\x17\n\x13TASK_OUTCOME_PARKED\x10\x05\x12\x1c\n\x18TASK_OUTCOME_NOT_STARTED\x10\x06\x32J\n\x07Workers\x12?\n\x04Work\x12\x18.seriatim.v1.WorkRequest\x1a\x19.seriatim.v1.WorkResponse(\x01\x30\x01\x42\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\x16seriatim/v1/work.proto\x12\x0bseriatim.v1\x1a\x19seriatim/v1/message.proto\"\xee\x01\n\x0bWorkRequest\x12#\n\x04open\x18\x01 \x01(\x0b\x32\x15.seriatim.v1.WorkOpen\x12(\n\x07results\x18\x02 \x03(\x0b\x32\x17.seriatim.v1.TaskResult\x12\x0c\n\x04stop\x18\x03 \x01(\x08\x12%\n\x05slots\x18\x04 \x01(\x0b\x32\x16.seriatim.v1.WorkSlots\x12\x13\n\x0btakes_ahead\x18\x05 \x01(\x08\x12+\n\x08progress\x18\x06 \x03(\x0b\x32\x19.seriatim.v1.TaskProgress\x12\x19\n\x11takes_steps_ahead\x18\x07 \x01(\x08\"\x1a\n\tWorkSlots\x12\r\n\x05slots\x18\x01 \x01(\r\"3\n\x0cTaskProgress\x12\x0c\n\x04task\x18\x01 \x01(\x04\x12\x15\n\rdone_messages\x18\x02 \x01(\r\"\xb3\x01\n\x08WorkOpen\x12\r\n\x05topic\x18\x01 \x01(\t\x12\x14\n\x0csubscription\x18\x02 \x01(\t\x12\x0e\n\x06worker\x18\x03 \x01(\t\x12\x13\n\x0b\x63oncurrency\x18\x04 \x01(\r\x12\x19\n\x11messages_per_task\x18\x05 \x01(\r\x12\x17\n\x0ftask_timeout_ms\x18\x06 \x01(\r\x12\x1a\n\x12\x61nswers_heartbeats\x18\x07 \x01(\x08\x12\r\n\x05\x62\x61tch\x18\x08 \x01(\r\"\x84\x01\n\x0cWorkResponse\x12 \n\x05tasks\x18\x01 \x03(\x0b\x32\x11.seriatim.v1.Task\x12\x12\n\nlost_tasks\x18\x02 \x03(\x04\x12\x15\n\rextra_wait_ms\x18\x03 \x01(\r\x12\'\n\x06status\x18\x04 \x01(\x0b\x32\x17.seriatim.v1.WorkStatus\"C\n\nWorkStatus\x12\x1a\n\x12missing_partitions\x18\x01 \x03(\r\x12\x19\n\x11gives_steps_ahead\x18\x02 \x01(\x08\"\x93\x03\n\x04Task\x12\n\n\x02id\x18\x01 \x01(\x04\x12\r\n\x05group\x18\x02 \x01(\t\x12&\n\x08messages\x18\x03 \x03(\x0b\x32\x14.seriatim.v1.Message\x12\x11\n\tsequences\x18\x04 \x03(\x04\x12\x0f\n\x07offsets\x18\x05 \x03(\x04\x12\x15\n\rtimestamps_ms\x18\x06 \x03(\x03\x12\x11\n\tpartition\x18\x07 \x01(\r\x12\x0f\n\x07\x61ttempt\x18\x08 \x01(\r\x12(\n\x05token\x18\t \x01(\x0b\x32\x19.seriatim.v1.FencingToken\x12\r\n\x05state\x18\n \x01(\x0c\x12\x10\n\x08\x63\x61n_park\x18\x0b \x01(\x08\x12\x11\n\tcan_reply\x18\x0c \x01(\x08\x12\x19\n\x11\x63\x61n_keep_failures\x18\r \x01(\x08\x12\x1a\n\x12\x63\x61n_postpone_whole\x18\x0e \x01(\x08\x12\x18\n\x10\x63\x61n_share_timers\x18\x0f \x01(\x08\x12\x18\n\x10timer_horizon_ms\x18\x10 \x01(\x04\x12 \n\x05parts\x18\x11 \x03(\x0b\x32\x11.seriatim.v1.Task\"W\n\x0c\x46\x65ncingToken\x12\x12\n\ngeneration\x18\x01 \x01(\x04\x12\x13\n\x0broute_epoch\x18\x02 \x01(\x04\x12\r\n\x05\x65poch\x18\x03 \x01(\x04\x12\x0f\n\x07\x63ounter\x18\x04 \x01(\x04\"\xd9\x01\n\nTaskResult\x12\x0c\n\x04task\x18\x01 \x01(\x04\x12)\n\x07outcome\x18\x02 \x01(\x0e\x32\x18.seriatim.v1.TaskOutcome\x12\x0e\n\x06reason\x18\x03 \x01(\t\x12\x15\n\rdone_messages\x18\x04 \x01(\r\x12\x13\n\x0bpostpone_ms\x18\x05 \x01(\r\x12%\n\x07\x65\x66\x66\x65\x63ts\x18\x06 \x01(\x0b\x32\x14.seriatim.v1.Effects\x12\x16\n\x0ekeeps_failures\x18\x07 \x01(\x08\x12\x17\n\x0fpostpones_whole\x18\x08 \x01(\x08*\xc9\x01\n\x0bTaskOutcome\x12\x1c\n\x18TASK_OUTCOME_UNSPECIFIED\x10\x00\x12\x15\n\x11TASK_OUTCOME_DONE\x10\x01\x12\x17\n\x13TASK_OUTCOME_FAILED\x10\x02\x12\x19\n\x15TASK_OUTCOME_REJECTED\x10\x03\x12\x1a\n\x16TASK_OUTCOME_POSTPONED\x10\x04\x12\x17\n\x13TASK_OUTCOME_PARKED\x10\x05\x12\x1c\n\x18TASK_OUTCOME_NOT_STARTED\x10\x06\x32J\n\x07Workers\x12?\n\x04Work\x12\x18.seriatim.v1.WorkRequest\x1a\x19.seriatim.v1.WorkResponse(\x01\x30\x01\x42\x18Z\x16seriatim/v1;seriatimv1b\x06proto3')
 
 _globals = globals()
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, _globals)
@@ -23,8 +23,8 @@ _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'seriatim.v1.work_pb2', _glo
 if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['DESCRIPTOR']._options = None
   _globals['DESCRIPTOR']._serialized_options = b'Z\026seriatim/v1;seriatimv1'
-  _globals['_TASKOUTCOME']._serialized_start=1441
-  _globals['_TASKOUTCOME']._serialized_end=1642
+  _globals['_TASKOUTCOME']._serialized_start=1490
+  _globals['_TASKOUTCOME']._serialized_end=1691
   _globals['_WORKREQUEST']._serialized_start=67
   _globals['_WORKREQUEST']._serialized_end=305
   _globals['_WORKSLOTS']._serialized_start=307
@@ -32,17 +32,17 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _globals['_TASKPROGRESS']._serialized_start=335
   _globals['_TASKPROGRESS']._serialized_end=386
   _globals['_WORKOPEN']._serialized_start=389
-  _globals['_WORKOPEN']._serialized_end=553
-  _globals['_WORKRESPONSE']._serialized_start=556
-  _globals['_WORKRESPONSE']._serialized_end=688
-  _globals['_WORKSTATUS']._serialized_start=690
-  _globals['_WORKSTATUS']._serialized_end=757
-  _globals['_TASK']._serialized_start=760
-  _globals['_TASK']._serialized_end=1129
-  _globals['_FENCINGTOKEN']._serialized_start=1131
-  _globals['_FENCINGTOKEN']._serialized_end=1218
-  _globals['_TASKRESULT']._serialized_start=1221
-  _globals['_TASKRESULT']._serialized_end=1438
-  _globals['_WORKERS']._serialized_start=1644
-  _globals['_WORKERS']._serialized_end=1718
+  _globals['_WORKOPEN']._serialized_end=568
+  _globals['_WORKRESPONSE']._serialized_start=571
+  _globals['_WORKRESPONSE']._serialized_end=703
+  _globals['_WORKSTATUS']._serialized_start=705
+  _globals['_WORKSTATUS']._serialized_end=772
+  _globals['_TASK']._serialized_start=775
+  _globals['_TASK']._serialized_end=1178
+  _globals['_FENCINGTOKEN']._serialized_start=1180
+  _globals['_FENCINGTOKEN']._serialized_end=1267
+  _globals['_TASKRESULT']._serialized_start=1270
+  _globals['_TASKRESULT']._serialized_end=1487
+  _globals['_WORKERS']._serialized_start=1693
+  _globals['_WORKERS']._serialized_end=1767
 # @@protoc_insertion_point(module_scope)

@@ -203,6 +203,7 @@ class WorkOpen(google.protobuf.message.Message):
     MESSAGES_PER_TASK_FIELD_NUMBER: builtins.int
     TASK_TIMEOUT_MS_FIELD_NUMBER: builtins.int
     ANSWERS_HEARTBEATS_FIELD_NUMBER: builtins.int
+    BATCH_FIELD_NUMBER: builtins.int
     topic: builtins.str
     subscription: builtins.str
     worker: builtins.str
@@ -220,6 +221,10 @@ class WorkOpen(google.protobuf.message.Message):
     for the subscription's lease time, the worker counts as crashed. Without this field, the node
     relies on HTTP/2 pings, which a proxy might answer for a frozen worker.
     """
+    batch: builtins.int
+    """Above 0: each task is a *batch* of up to this many messages of any groups, at most 10,000. See
+    `Task.parts`. It excludes `messages_per_task` above 1, and a subscription with `steps`.
+    """
     def __init__(
         self,
         *,
@@ -230,8 +235,9 @@ class WorkOpen(google.protobuf.message.Message):
         messages_per_task: builtins.int = ...,
         task_timeout_ms: builtins.int = ...,
         answers_heartbeats: builtins.bool = ...,
+        batch: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["answers_heartbeats", b"answers_heartbeats", "concurrency", b"concurrency", "messages_per_task", b"messages_per_task", "subscription", b"subscription", "task_timeout_ms", b"task_timeout_ms", "topic", b"topic", "worker", b"worker"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["answers_heartbeats", b"answers_heartbeats", "batch", b"batch", "concurrency", b"concurrency", "messages_per_task", b"messages_per_task", "subscription", b"subscription", "task_timeout_ms", b"task_timeout_ms", "topic", b"topic", "worker", b"worker"]) -> None: ...
 
 global___WorkOpen = WorkOpen
 
@@ -323,6 +329,7 @@ class Task(google.protobuf.message.Message):
     CAN_POSTPONE_WHOLE_FIELD_NUMBER: builtins.int
     CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
     TIMER_HORIZON_MS_FIELD_NUMBER: builtins.int
+    PARTS_FIELD_NUMBER: builtins.int
     id: builtins.int
     """Unique on this stream, from 1."""
     group: builtins.str
@@ -364,6 +371,16 @@ class Task(google.protobuf.message.Message):
     def timestamps_ms(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]: ...
     @property
     def token(self) -> global___FencingToken: ...
+    @property
+    def parts(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___Task]:
+        """Only with `WorkOpen.batch`; this task then has only `id` and `parts`. Each part has the next
+        messages of another group, and no id. Pass all of them to one call of the handler, in this
+        order, and answer once, without `done_messages` or progress. After FAILED, REJECTED or
+        POSTPONED, the node sends each half as a new task, and applies the outcome only to a message
+        that came alone. After NOT_STARTED or a loss, the messages come again without a failure.
+        A node of 0.2.0 sends ordinary tasks instead. Treat each as a batch.
+        """
+
     def __init__(
         self,
         *,
@@ -383,9 +400,10 @@ class Task(google.protobuf.message.Message):
         can_postpone_whole: builtins.bool = ...,
         can_share_timers: builtins.bool = ...,
         timer_horizon_ms: builtins.int = ...,
+        parts: collections.abc.Iterable[global___Task] | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["token", b"token"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_keep_failures", b"can_keep_failures", "can_park", b"can_park", "can_postpone_whole", b"can_postpone_whole", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "sequences", b"sequences", "state", b"state", "timer_horizon_ms", b"timer_horizon_ms", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["attempt", b"attempt", "can_keep_failures", b"can_keep_failures", "can_park", b"can_park", "can_postpone_whole", b"can_postpone_whole", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "group", b"group", "id", b"id", "messages", b"messages", "offsets", b"offsets", "partition", b"partition", "parts", b"parts", "sequences", b"sequences", "state", b"state", "timer_horizon_ms", b"timer_horizon_ms", "timestamps_ms", b"timestamps_ms", "token", b"token"]) -> None: ...
 
 global___Task = Task
 
