@@ -1151,9 +1151,11 @@ type ConsumeResponse struct {
 	TogetherRuns []uint32 `protobuf:"varint,24,rep,packed,name=together_runs,json=togetherRuns,proto3" json:"together_runs,omitempty"`
 	// On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
 	// feature level 11 on.
-	CanRefuse     bool `protobuf:"varint,25,opt,name=can_refuse,json=canRefuse,proto3" json:"can_refuse,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	CanRefuse bool `protobuf:"varint,25,opt,name=can_refuse,json=canRefuse,proto3" json:"can_refuse,omitempty"`
+	// With runs: `SubscriptionInfo.id` of their subscription. A node of 0.2.0 leaves it out.
+	SubscriptionId uint64 `protobuf:"varint,26,opt,name=subscription_id,json=subscriptionId,proto3" json:"subscription_id,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ConsumeResponse) Reset() {
@@ -1359,6 +1361,13 @@ func (x *ConsumeResponse) GetCanRefuse() bool {
 		return x.CanRefuse
 	}
 	return false
+}
+
+func (x *ConsumeResponse) GetSubscriptionId() uint64 {
+	if x != nil {
+		return x.SubscriptionId
+	}
+	return 0
 }
 
 type ConsumeEvent struct {
@@ -6546,7 +6555,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
 	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
-	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xc1\a\n" +
+	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xea\a\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -6581,7 +6590,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\x12#\n" +
 	"\rtogether_runs\x18\x18 \x03(\rR\ftogetherRuns\x12\x1d\n" +
 	"\n" +
-	"can_refuse\x18\x19 \x01(\bR\tcanRefuse\"\xee\x05\n" +
+	"can_refuse\x18\x19 \x01(\bR\tcanRefuse\x12'\n" +
+	"\x0fsubscription_id\x18\x1a \x01(\x04R\x0esubscriptionId\"\xee\x05\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +

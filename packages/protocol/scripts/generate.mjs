@@ -44,6 +44,7 @@ const OPTIONAL = new Set([
   'RecordedReply.refused',
   'CallAnswer.refused',
   'ConsumeResponse.canRefuse',
+  'ConsumeResponse.subscriptionId',
   'ExplainGroupResponse.etag',
   'Route.etag',
   'PendingTimer.etag',

@@ -32,6 +32,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
   canShareTimers: fc.boolean(),
   timerKeeping: fc.nat({ max: 2 }),
   generation: natural,
+  subscriptionId: natural,
   tokenEpoch: natural,
   leaseMilliseconds: small,
   settledRows: natural,

@@ -2724,6 +2724,8 @@ export interface ConsumeResponse {
    * feature level 11 on.
    */
   readonly canRefuse?: boolean;
+  /** With runs: `SubscriptionInfo.id` of their subscription. A node of 0.2.0 leaves it out. */
+  readonly subscriptionId?: number;
 }
 
 export interface ConsumeEvent {

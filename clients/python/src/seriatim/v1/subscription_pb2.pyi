@@ -707,6 +707,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
     TOGETHER_RUNS_FIELD_NUMBER: builtins.int
     CAN_REFUSE_FIELD_NUMBER: builtins.int
+    SUBSCRIPTION_ID_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -735,6 +736,8 @@ class ConsumeResponse(google.protobuf.message.Message):
     """On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
     feature level 11 on.
     """
+    subscription_id: builtins.int
+    """With runs: `SubscriptionInfo.id` of their subscription. A node of 0.2.0 leaves it out."""
     @property
     def run_lengths(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Number of messages in each run, at least 1. Their sum is the number of messages."""
@@ -838,8 +841,9 @@ class ConsumeResponse(google.protobuf.message.Message):
         can_share_timers: builtins.bool = ...,
         together_runs: collections.abc.Iterable[builtins.int] | None = ...,
         can_refuse: builtins.bool = ...,
+        subscription_id: builtins.int = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["can_refuse", b"can_refuse", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "together_runs", b"together_runs", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["can_refuse", b"can_refuse", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "subscription_id", b"subscription_id", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "together_runs", b"together_runs", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 

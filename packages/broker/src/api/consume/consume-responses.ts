@@ -13,8 +13,10 @@ import {
 import type { ConsumerEvent, Delivery } from '../../contracts/consume.ts';
 import { SettlementAnswers } from './settlement-answers.ts';
 
-/** What a step may do. */
-type StepAbilities = Partial<Pick<ConsumeResponse, 'canReply' | 'canRefuse' | 'canShareTimers'>>;
+/** What a delivery says about its stream: the subscription, and what a step may do. */
+type StreamFacts = Required<
+  Pick<ConsumeResponse, 'subscriptionId' | 'canReply' | 'canRefuse' | 'canShareTimers'>
+>;
 
 /** The connection to a consumer. */
 export interface ConsumeWire {
@@ -65,7 +67,7 @@ export class ConsumeResponses {
     partition: number,
     delivery: Delivery,
     generationOffset: number,
-    { canReply = false, canRefuse = false, canShareTimers = false }: StepAbilities = {},
+    { subscriptionId, canReply, canRefuse, canShareTimers }: StreamFacts,
   ): void {
     const columns = {
       partition,
@@ -82,6 +84,7 @@ export class ConsumeResponses {
       stateRuns: delivery.stateRuns,
       states: delivery.states,
       timerKeeping: delivery.timerKeeping,
+      subscriptionId,
       canReply,
       canRefuse,
       canShareTimers,

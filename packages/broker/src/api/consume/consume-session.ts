@@ -176,9 +176,10 @@ export class ConsumeSession implements ConsumerStream {
     this.#counters.delivered += delivery.messages;
     const hasSteps = this.#steps !== null;
     const canRefuse = this.#steps?.takesRefusals === true;
-    const abilities = { canReply: hasSteps, canRefuse, canShareTimers: hasSteps };
+    const subscriptionId = this.#opened?.identity.subscription ?? 0;
+    const facts = { subscriptionId, canReply: hasSteps, canRefuse, canShareTimers: hasSteps };
     const generationOffset = this.#context.state.generationOffset ?? 0;
-    this.#responses.deliver(partition, delivery, generationOffset, abilities);
+    this.#responses.deliver(partition, delivery, generationOffset, facts);
   }
 
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void {
