@@ -1,12 +1,19 @@
 import type { EventEmitter } from 'node:events';
 import { Postpone } from '@seriatim/client';
-import { reasonOf } from '@seriatim/client/internal';
+import { argumentChecks as checks, reasonOf } from '@seriatim/client/internal';
 import { type Queryable, queryJson, TRANSACTION_ID } from '../database.ts';
 
 /** What the inbox uses of a pool of `pg`. */
 export interface Pool {
   connect(): Promise<Queryable & EventEmitter & { release(destroy: boolean): void }>;
 }
+
+export type Isolation = 'read committed' | 'repeatable read' | 'serializable';
+export const ISOLATION: checks.Check<Isolation> = checks.choice(
+  'read committed',
+  'repeatable read',
+  'serializable',
+);
 
 const OUTAGE_PAUSE = '1s';
 /** Frees the locks of a paused or vanished worker, unless the server has a limit of its own. */
@@ -24,7 +31,7 @@ const LEAVE_THE_END = 'leave COMMIT and ROLLBACK to the inbox';
  * COMMIT runs the query of an open cursor WITH HOLD, and this one fails. So a handler can't commit
  * the inbox's row with half of its work. The server's error quotes the text.
  */
-const BEGIN = `begin; declare seriatim_guard cursor with hold for select current_setting('${LEAVE_THE_END}')`;
+const GUARD = `declare seriatim_guard cursor with hold for select current_setting('${LEAVE_THE_END}')`;
 const COMMIT = 'close seriatim_guard; commit';
 
 /** Resolves only if the transaction of `work` has committed. An outage gives a Postpone. */
@@ -33,6 +40,7 @@ export async function inHandlerTransaction(
   signal: AbortSignal,
   onOutage: (error: unknown) => void,
   work: (transaction: Queryable, id: string) => Promise<unknown>,
+  isolation?: Isolation,
 ): Promise<unknown> {
   const outage = (cause: unknown): Postpone => {
     onOutage(cause);
@@ -54,7 +62,7 @@ export async function inHandlerTransaction(
   signal.addEventListener('abort', destroy);
   try {
     signal.throwIfAborted();
-    await connection.query(BEGIN, []);
+    await connection.query(`begin${isolation ? ` isolation level ${isolation}` : ''}; ${GUARD}`, []);
     const id = await queryJson<string>(
       connection,
       `select to_json(${TRANSACTION_ID})::text as result, ${LIMIT_IDLE_TIME}`,
