@@ -4,8 +4,10 @@
  * `--against PROGRAM` compares the rates with another build of `seriatim-node` instead.
  * It needs Linux, because it reads /proc.
  */
+
 import { randomBytes } from 'node:crypto';
 import { parseArgs } from 'node:util';
+import type { ConsumedMessage } from '@seriatim/client';
 import { megabytes } from '../test/support/image-watch.ts';
 import { ProcessCluster } from '../test/support/process-cluster.ts';
 import { randomBelow } from '../test/support/random.mjs';
@@ -132,18 +134,19 @@ async function consume(nodes: ProcessCluster, groups: number): Promise<number> {
   const sequences = new Uint8Array(groups);
   const start = performance.now();
   let left = messages;
-  for await (const batch of consumer.batches()) {
+  let disorder = '';
+  const check = (batch: readonly ConsumedMessage[]): void => {
     for (const { group, sequence } of batch) {
       const number = Number(group.slice(nameOf(0).length - 1));
       const next = (sequences[number] ?? 0) + 1;
-      if (sequence > next) throw new Error(`${group} got sequence ${sequence} before ${next}`);
+      if (sequence > next) disorder ||= `${group} got sequence ${sequence} before ${next}`;
       if (sequence < next) continue;
       sequences[number] = sequence;
       left--;
     }
-    batch.ack();
-    if (left === 0) break;
-  }
-  await consumer.close();
+    if (left === 0 || disorder) void consumer.close();
+  };
+  await consumer.run(check, { batch: 10_000 });
+  if (disorder) throw new Error(disorder);
   return Math.round(messages / secondsSince(start));
 }

@@ -103,6 +103,7 @@ export type { SecurityOptions, TlsFiles } from './connection/credentials.ts';
 export type { TokenSupplier } from './connection/token-supplier.ts';
 export { Consumer, type StepConsumer } from './consumer/consumer.ts';
 export {
+  type BatchOptions,
   type ConsumerConfig,
   type ConsumerOptions,
   DEFAULT_CONSUMER_CONFIG,
@@ -121,7 +122,6 @@ export type {
 } from './consumer/consumer-events.ts';
 export { type FakeMessage, fakeMessage } from './consumer/fake-message.ts';
 export type { MessageHandler, TaskHandler } from './consumer/handler-pool.ts';
-export type { ConsumedBatch } from './consumer/message-iterator.ts';
 export type { ConsumerStatus } from './consumer/status-watch.ts';
 export type { ReplyTarget, RunsSteps, Step } from './consumer/steps/step.ts';
 export type { Duration } from './contracts/arguments.ts';

@@ -1,7 +1,7 @@
 /** `@seriatim/client/internal`: for the other packages of this repository. It is not public. */
 
 export { describeNodes } from './connection/node-discovery.ts';
-export { type Embedded, embed, trustSuspects } from './consumer/consumer.ts';
+export { deliveriesOf, type Embedded, embed, trustSuspects } from './consumer/consumer.ts';
 export type { DeliveredMessage } from './consumer/delivery.ts';
 export { throwIfError } from './consumer/returned-error.ts';
 export type { OpenStep } from './consumer/steps/open-step.ts';
@@ -25,4 +25,4 @@ export { pinSequence } from './producer/pinned-sequence.ts';
 export { RecentMap } from './runtime/recent-map.ts';
 export { parseTree } from './typed/state/json-tree.ts';
 export { mergeState } from './typed/state/merge.ts';
-export { storedValueOf, subscriptionOf } from './typed/typed-consumer.ts';
+export { deliveredOf, storedValueOf, subscriptionOf } from './typed/typed-consumer.ts';

@@ -63,7 +63,10 @@ function startSpan(step: ConsumeStep, name: Operation['name'], kind: SpanKind): 
 /** The messages of a task belong to different traces. So its span has links, and no parent. */
 function startTaskSpan({ subscription, message, messages }: ProcessStart): TimedSpan {
   const { topic, group, partition } = message;
-  const attributes = messageAttributes({ group, partition, batchSize: messages.length });
+  const place = messages.every((one) => one.group === group && one.partition === partition)
+    ? { group, partition }
+    : {};
+  const attributes = messageAttributes({ ...place, batchSize: messages.length });
   const links = messages.flatMap((one) => linksTo(contextOf(one)));
   const options = { kind: SpanKind.CONSUMER, attributes, links };
   return new TimedSpan({ name: 'process', topic, subscription }, options, ROOT_CONTEXT);

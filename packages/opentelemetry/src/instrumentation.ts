@@ -39,7 +39,7 @@ const SUBSCRIBERS = Object.entries({
  * | `ack`, `nack`, `reject`, `postpone` | until the broker has stored the result |
  *
  * - Readers have no spans, and loops have no `process` span: see {@link contextOf}.
- * - A task with several messages starts a new trace, and links to the context of each message.
+ * - A task or batch with several messages starts a new trace, and links to the context of each message.
  * - The emits and timers of a step have no `send` span, but continue the trace.
  * - A message that already has a trace context keeps it. To continue a trace through an outbox
  *   table, store `traceparent` in the row, and send it as a header.

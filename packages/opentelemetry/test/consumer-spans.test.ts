@@ -1,5 +1,6 @@
 import { trace } from '@opentelemetry/api';
 import { Postpone, RejectMessage } from '@seriatim/client';
+import { deliveriesOf } from '@seriatim/client/internal';
 import { expect, it } from 'vitest';
 import { take } from '../../client/test/consumer/consumer-setup.ts';
 import { contextOf } from '../src/index.ts';
@@ -124,7 +125,7 @@ it("shows the acknowledgement of a batch in each message's trace", async () => {
   const { clock, consumer, send, spans, counts } = setUpTelemetry();
   await send('1', '2');
   const worker = consumer();
-  (await clock.until(worker.batches().next())).value?.ack();
+  (await clock.until(deliveriesOf(worker).next())).value?.ack();
   await clock.until(worker.close());
   expect(parentsOf(spans('ack t'))).toEqual(idsOf(spans('send t')));
   expect(await counts('messaging.client.consumed.messages')).toEqual({ ok: 2 });

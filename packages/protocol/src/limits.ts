@@ -81,6 +81,8 @@ export const CONSUME_CREDIT_MESSAGES_MAX = 1_000_000;
 export const CONSUME_CREDIT_BYTES_MAX: number = 256 * 1024 * 1024;
 /** Maximum number of messages of one group that a consumer handles together. */
 export const TASK_MESSAGES_MAX = 1024;
+/** The most messages in one call of a batch handler. */
+export const BATCH_MESSAGES_MAX = 10_000;
 /**
  * Maximum bytes of the messages in a task, unless it has only one. It leaves room for the other
  * fields of a `Task` in 4 MiB, which is what gRPC libraries accept by default.

@@ -1,5 +1,5 @@
 import { type Consumer, SeriatimError } from '@seriatim/client';
-import { type ClientClock, trustSuspects } from '@seriatim/client/internal';
+import { type ClientClock, deliveriesOf, trustSuspects } from '@seriatim/client/internal';
 import { contentBytes } from './held-bytes.ts';
 import { HeldGroups, type HeldGroupsPorts, type InFlight, LEASE_MILLISECONDS } from './held-groups.ts';
 import type { SqsLimits } from './limits.ts';
@@ -209,7 +209,7 @@ export class Receiver {
     const readyMax = (): number => (groups.returning.size > 0 ? READY_GROUPS_MAX : READY_GROUPS_TARGET);
     const mustWait = (): boolean =>
       this.phase !== 'closed' && (groups.readyGroups >= readyMax() || !memory.hasRoom);
-    for await (const batch of consumer.batches()) {
+    for await (const batch of deliveriesOf(consumer)) {
       if (this.phase === 'closed') return;
       for (const message of batch) groups.add(message);
       while (mustWait()) {

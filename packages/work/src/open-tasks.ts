@@ -1,7 +1,6 @@
 import { type ClientClock, type DeliveredMessage, type OpenStep, StepChain } from '@seriatim/client/internal';
 import {
   encodeWorkResponse,
-  lengthTag,
   messageField,
   RefusalError,
   TASK_OUTCOME_DONE,
@@ -12,17 +11,17 @@ import {
   type TaskProgress,
   type TaskResult,
   WireWriter,
-  writeTask,
 } from '@seriatim/protocol';
+import { OpenBatch } from './open-batch.ts';
 import { applyEffects } from './task-effects.ts';
+import { writeBatch, writeGroupTask } from './task-writer.ts';
 
 /** The tasks of one turn of the event loop share a response, up to this size. */
 const RESPONSE_BYTES_MAX: number = 256 * 1024;
 /** About the size of a task without its messages and its state. */
 const TASK_FIELDS_BYTES = 128;
-/** Field numbers of `WorkResponse.tasks` and `Task.messages`. */
+/** The field number of `WorkResponse.tasks`. */
 const TASKS_FIELD = 1;
-const MESSAGES_FIELD = 3;
 
 interface OpenTask {
   readonly id: number;
@@ -33,8 +32,9 @@ interface OpenTask {
   step: OpenStep | null;
   /** Null unless the task has several steps. */
   readonly chain: StepChain | null;
+  readonly batch: OpenBatch | null;
   /** Ends the consumer's handler, which frees its place. */
-  readonly resolve: () => void;
+  readonly resolve: (error?: Error | null) => void;
   /** Monotonic milliseconds. A later step counts as sent with the result before it. */
   sentAt: number;
   /** So many messages at its start are acknowledged. */
@@ -48,6 +48,8 @@ export class OpenTasks {
   bytes = 0;
   /** One call of the worker's handler gets so many messages of a task. */
   callMessages = 1;
+  /** True if each task is a batch. */
+  areBatches = false;
   #all: { bytes: number };
   readonly #clock: ClientClock;
   readonly #write: (response: Buffer) => void;
@@ -74,13 +76,13 @@ export class OpenTasks {
 
   /** True if the worker has a task of this group. */
   has(partition: number, group: string): boolean {
-    return [...this.#sent.values()].some(
-      ({ first }) => first.partition === partition && first.group === group,
+    return [...this.#sent.values()].some(({ messages }) =>
+      messages.some((one) => one.partition === partition && one.group === group),
     );
   }
 
   /** Sends a task in the next turn. Resolves when its result has come. */
-  add(messages: readonly DeliveredMessage[], steps: OpenStep | StepChain | null): Promise<void> {
+  add(messages: readonly DeliveredMessage[], steps: OpenStep | StepChain | null): Promise<unknown> {
     const chain = steps instanceof StepChain ? steps : null;
     const step = steps instanceof StepChain ? steps.step : steps;
     let bytes = step?.sharedState.length ?? 0;
@@ -99,6 +101,7 @@ export class OpenTasks {
         last,
         step,
         chain,
+        batch: this.areBatches ? new OpenBatch(messages) : null,
         resolve,
         sentAt: 0,
         doneMessages: 0,
@@ -106,7 +109,7 @@ export class OpenTasks {
       };
       this.#unsent.push(task);
       // The task is encoded now, while its objects are in the processor's cache.
-      messageField(this.#response, TASKS_FIELD, task, writeOpenTask);
+      messageField(this.#response, TASKS_FIELD, task, this.areBatches ? writeBatch : writeGroupTask);
     });
   }
 
@@ -118,10 +121,10 @@ export class OpenTasks {
   /** Applies a result. The result of a lost task settles nothing. Throws INVALID_REQUEST. */
   settle(result: TaskResult): void {
     const task = this.#find(result.task);
-    if (result.outcome !== TASK_OUTCOME_DONE) {
-      acknowledge(task, result.doneMessages);
-      this.#settleNext(task, result);
-    } else if (result.effects !== null) {
+    if (result.outcome !== TASK_OUTCOME_DONE) acknowledge(task, result.doneMessages);
+    if (task.batch !== null) task.batch.settle(result);
+    else if (result.outcome !== TASK_OUTCOME_DONE) this.#settleNext(task, result);
+    else if (result.effects !== null) {
       const problem = applyEffects(result.effects, task.step);
       if (problem !== null) this.#fail(task, `the task's effects are invalid: ${problem}`);
     }
@@ -134,22 +137,25 @@ export class OpenTasks {
     const now = this.#clock.now();
     for (const task of this.#sent.values()) {
       if (now - task.sentAt < timeoutMilliseconds) continue;
-      // A later step may block the worker before it has sent this result, so the cause is unknown.
-      if (task.chain?.hasNext) {
+      const reason = `the task had no result within ${timeoutMilliseconds} ms`;
+      if (task.batch !== null) task.batch.expire(reason, now - task.sentAt >= 2 * timeoutMilliseconds);
+      else if (task.chain?.hasNext) {
+        // A later step may block the worker before it has sent this result, so the cause is unknown.
         this.#split(task);
         task.first.giveBack();
-      } else this.#fail(task, `the task had no result within ${timeoutMilliseconds} ms`);
+      } else this.#fail(task, reason);
     }
   }
 
   /** Gives up the tasks of some partitions, and counts no failure. */
   giveBack(isAffected: (partition: number) => boolean): void {
-    for (const { first } of this.#sent.values()) if (isAffected(first.partition)) first.giveBack();
+    for (const { messages } of this.#sent.values())
+      for (const message of messages) if (isAffected(message.partition)) message.giveBack();
   }
 
   /** Tells the worker of each task whose lease has ended, once. */
   tellLost(): void {
-    const lost = [...this.#sent.values()].filter(({ last, toldLost }) => !toldLost && last.settled);
+    const lost = [...this.#sent.values()].filter((task) => !task.toldLost && isLost(task));
     for (const task of lost) task.toldLost = true;
     if (lost.length > 0) this.#write(encodeWorkResponse({ lostTasks: lost.map(({ id }) => id) }));
   }
@@ -158,14 +164,14 @@ export class OpenTasks {
   withdraw(): void {
     this.#response = new WireWriter(0);
     for (const task of this.#unsent.splice(0)) {
-      task.first.giveBack();
+      for (const message of task.messages) message.giveBack();
       this.#close(task);
     }
   }
 
   /** Stops waiting for the results of lost tasks. */
   forgetLost(): void {
-    for (const task of this.#sent.values()) if (task.last.settled) this.#close(task);
+    for (const task of this.#sent.values()) if (isLost(task)) this.#close(task);
   }
 
   countBytes(change: number): void {
@@ -224,7 +230,7 @@ export class OpenTasks {
   #close(task: OpenTask): void {
     this.#sent.delete(task.id);
     this.#count(task.messages, -1);
-    task.resolve();
+    task.resolve(task.batch?.error);
   }
 
   #count(messages: readonly DeliveredMessage[], change: 1 | -1): void {
@@ -261,50 +267,20 @@ export class OpenTasks {
   }
 }
 
+const isLost = ({ batch, last }: OpenTask): boolean => batch?.isLost ?? last.settled;
+
 /** A step can't end early, so none of its messages is acknowledged. */
 function acknowledge(task: OpenTask, doneMessages: number): void {
   if (task.step !== null) return;
   const { id, messages } = task;
+  if (task.batch !== null && doneMessages > 0)
+    throw invalidResult(`done_messages is ${doneMessages}, but task ${id} is a batch`);
   if (doneMessages >= messages.length)
     throw invalidResult(`done_messages is ${doneMessages}, but task ${id} has ${messages.length} messages`);
   if (doneMessages < task.doneMessages)
     throw invalidResult(`done_messages is ${doneMessages}, but task ${id} has reported ${task.doneMessages}`);
   task.doneMessages = doneMessages;
   messages[doneMessages - 1]?.ack();
-}
-
-function writeOpenTask(writer: WireWriter, { id, messages, first, step, chain }: OpenTask): void {
-  const { group, partition, attempt, token } = first;
-  const sequences = [first.sequence];
-  const offsets = [first.offset];
-  const timestampsMs = [first.timestamp];
-  for (let at = 1; at < messages.length; at++) {
-    const message = messages[at] as DeliveredMessage;
-    sequences.push(message.sequence);
-    offsets.push(message.offset);
-    timestampsMs.push(message.timestamp);
-  }
-  writeTask(writer, {
-    id,
-    group,
-    sequences,
-    offsets,
-    timestampsMs,
-    partition,
-    attempt,
-    token,
-    state: step?.sharedState,
-    canPark: step !== null,
-    canReply: step !== null,
-    canKeepFailures: true,
-    canPostponeWhole: step !== null,
-    canShareTimers: step !== null,
-    timerHorizonMs: chain?.timerHorizon,
-  });
-  for (const message of messages) {
-    writer.varint(lengthTag(MESSAGES_FIELD));
-    message.writeTo(writer);
-  }
 }
 
 const invalidResult = (what: string): RefusalError =>

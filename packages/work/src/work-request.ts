@@ -1,5 +1,6 @@
 import type { Buffer } from 'node:buffer';
 import {
+  BATCH_MESSAGES_MAX,
   NACK_DELAY_MILLISECONDS_MAX,
   REQUEST_VALUES_MAX,
   readWorkRequest,
@@ -45,6 +46,9 @@ function read(bytes: Buffer): WorkRequest {
   if (open !== null) {
     within('open.concurrency', open.concurrency, 0, CONCURRENCY_MAX);
     within('open.messages_per_task', open.messagesPerTask, 0, TASK_MESSAGES_MAX);
+    within('open.batch', open.batch ?? 0, 0, BATCH_MESSAGES_MAX);
+    if (open.batch && open.messagesPerTask > 1)
+      throw new RangeError('open has both batch and messages_per_task');
     if (open.worker !== '' && !TOPIC_NAME.test(open.worker))
       throw new RangeError('open.worker is not up to 128 of [A-Za-z0-9._-]');
   }

@@ -170,7 +170,8 @@ export class WorkSession {
       throw new RefusalError('INVALID_REQUEST', 'WorkRequest: send slots and takes_ahead after a status');
     const { embedded, hasSteps, open } = this.#accepted;
     // A time limit is for one call, and only steps have a result for each call.
-    if (hasSteps ? takesStepsAhead : takesAhead && open.taskTimeoutMs === 0) embedded.giveAhead();
+    if (hasSteps ? takesStepsAhead : takesAhead && open.taskTimeoutMs === 0 && !open.batch)
+      embedded.giveAhead();
     if (slots) embedded.setSlots(slots.slots);
   }
 
@@ -185,6 +186,11 @@ export class WorkSession {
   #consume(open: WorkOpen, admission: Admission): Promise<void> {
     const { steps, slots = null, leaseMilliseconds, isCutOffFrom } = admission;
     const { host, clock, memory } = this.#options;
+    if (open.batch && steps)
+      throw new RefusalError(
+        'INVALID_REQUEST',
+        'a subscription with steps has no batches: a step is for one group',
+      );
     const transport = { connect: () => innerConnection(host, clock) };
     const cluster = new Cluster({ endpoints: ['this-node:0'], transport, clock, quiet: true });
     const { topic, subscription, worker } = open;
@@ -219,18 +225,22 @@ export class WorkSession {
       isCutOffFrom,
     };
     this.#look(this.#accepted);
-    const limits = { concurrency: open.concurrency || 1, messagesPerTask: open.messagesPerTask || 1 };
-    this.#tasks.callMessages = limits.messagesPerTask;
+    const messagesPerTask = open.messagesPerTask || 1;
+    this.#tasks.callMessages = messagesPerTask;
+    this.#tasks.areBatches = Boolean(open.batch);
     const handle = (
       messages: readonly unknown[],
       step: OpenStep | StepChain | null = null,
-    ): Promise<void> => {
+    ): Promise<unknown> => {
       const answered = this.#tasks.add(messages as readonly DeliveredMessage[], step);
       this.#regulate();
       return answered;
     };
     // If the consumer fails, the worker hears of it at once.
-    return consumer.run(handle, { ...limits, close: 0, handlerWarning: 0 });
+    const options = { concurrency: open.concurrency || 1, close: 0, handlerWarning: 0 };
+    return open.batch
+      ? consumer.run(handle, { ...options, batch: open.batch })
+      : consumer.run(handle, { ...options, messagesPerTask });
   }
 
   /** Holds the consumer back while further tasks would only pile up in this node. */

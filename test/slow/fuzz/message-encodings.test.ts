@@ -84,12 +84,8 @@ const CONSUMERS: Record<string, (scene: WorkScene, take: (message: Read) => void
       message.ack();
     }
   },
-  batches: async ({ cluster }, take) => {
-    for await (const batch of cluster.consumer(NAMES).batches()) {
-      batch.messages.forEach(take);
-      batch.ack();
-    }
-  },
+  batches: ({ cluster }, take) =>
+    void cluster.consumer(NAMES).run((batch) => batch.forEach(take), { batch: 100 }),
   Work: (scene, take) => {
     const worker = scene.worker(scene.follower(), { concurrency: 8, messagesPerTask: 8 });
     worker.onTask = (task) => {

@@ -8,7 +8,7 @@ import type { Load } from './bench-load.ts';
 /** The client library of the build that is measured. */
 export type ClientLibrary = typeof import('@seriatim/client');
 
-/** How the messages are taken: in batches, or each by a handler of `Consumer.run`. */
+/** How the messages are taken: in batches, or one at a time. */
 export type ConsumeHow = 'batches' | 'run';
 
 /** What to consume, and how. */
@@ -44,6 +44,7 @@ export interface ConsumeResult {
 const LOOK_MILLISECONDS = 100;
 /** Number of handlers that run at the same time. */
 const CONCURRENCY = 256;
+const BATCH_MESSAGES = 10_000;
 /** Maximum number of groups that are named if messages are missing. */
 const MISSING_GROUPS_SHOWN = 5;
 
@@ -194,12 +195,15 @@ export class ConsumeCheck {
       );
   }
 
-  async #batches(): Promise<void> {
-    for await (const batch of this.#consumer.batches()) {
+  #batches(): Promise<void> {
+    const handle = async (batch: readonly ConsumedMessage[]): Promise<void> => {
       for (const message of batch) this.#take(message);
-      batch.ack();
-      if (this.#paused) await once(this.#rounds, 'begin');
-    }
+      if (!this.#paused) return;
+      // The round's last acknowledgements belong to it.
+      for (const message of batch) message.ack();
+      await once(this.#rounds, 'begin');
+    };
+    return this.#consumer.run(handle, { batch: BATCH_MESSAGES });
   }
 
   #run(): Promise<void> {

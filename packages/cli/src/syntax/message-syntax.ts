@@ -209,7 +209,7 @@ function addBench({ root, leaf, run }: CommandLine): void {
       'also consume and acknowledge all messages; if --rate is given, while producing',
       false,
     )
-    .option('--run', 'with --consume: use handlers (Consumer.run) instead of batches', false)
+    .option('--run', 'with --consume: call a handler for each message, not for each batch', false)
     .option(
       '--stall-timeout <time>',
       'with --consume: give up after this time without a message (default: 60s)',

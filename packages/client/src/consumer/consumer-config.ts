@@ -1,4 +1,5 @@
 import {
+  BATCH_MESSAGES_MAX,
   CONSUME_CREDIT_BYTES_MAX,
   CONSUME_CREDIT_MESSAGES_MAX,
   TASK_MESSAGES_MAX,
@@ -14,6 +15,7 @@ import {
   fields,
   flag,
   type InMilliseconds,
+  invalidArgument,
   milliseconds,
   optional,
   options,
@@ -26,9 +28,8 @@ import {
 export interface ConsumerConfig {
   /**
    * Maximum number of messages that brokers may send before the application takes them. All
-   * partitions share it evenly. {@link Consumer.batches} asks for all of it. {@link Consumer.run}
-   * and a loop over messages ask only for what they can begin at once, and for what they handle in
-   * 100 ms.
+   * partitions share it evenly. A consumer asks only for what it can begin at once, and for what it
+   * handles in 100 ms. With `batch`, it asks for one more batch.
    * @defaultValue 32,768
    */
   readonly creditMessages: number;
@@ -135,7 +136,7 @@ export interface RunOptions {
    *
    * If several handlers block the event loop directly after each other, their times add up, and
    * leases can expire. To prevent this, lower `concurrency`, or raise the subscription's `lease`.
-   * @defaultValue 16
+   * @defaultValue 16, or 1 with `batch`
    */
   readonly concurrency?: number | undefined;
   /**
@@ -173,15 +174,32 @@ export interface TaskOptions extends RunOptions {
    * link, choose small tasks: a whole task from each node must arrive within the lease time.
    */
   readonly messagesPerTask: number;
+  readonly batch?: undefined;
+}
+
+/** Options of {@link Consumer.run} for a handler that takes messages of many groups. */
+export interface BatchOptions extends RunOptions {
+  /**
+   * Maximum number of messages in one call of the handler, 1 to 10,000. Together they are smaller
+   * than 4 MiB, unless there is only one. The consumer never waits to fill a batch.
+   */
+  readonly batch: number;
+  readonly messagesPerTask?: undefined;
 }
 
 /** Options of {@link Consumer.run} for a handler that takes one message. @inline */
-export type MessageOptions = RunOptions & { readonly messagesPerTask?: undefined };
+export type MessageOptions = RunOptions & {
+  readonly messagesPerTask?: undefined;
+  readonly batch?: undefined;
+};
 
 /** {@link RunOptions} after their checks. */
 export type CheckedRunOptions = InMilliseconds<RunOptions, 'close' | 'handlerWarning' | 'handlerTimeout'>;
 
-type EitherOptions = CheckedRunOptions & { readonly messagesPerTask?: number | undefined };
+type EitherOptions = CheckedRunOptions & {
+  readonly messagesPerTask?: number | undefined;
+  readonly batch?: number | undefined;
+};
 
 /** Options of {@link Consumer.close}. @inline */
 export interface CloseOptions {
@@ -204,7 +222,8 @@ export const CONSUMER_OPTIONS: Check<CheckedOptions> = fields<CheckedOptions>({
   steps: optional(flag),
 });
 
-export const RUN_OPTIONS: Check<EitherOptions> = options<EitherOptions>({
+const EACH_RUN_OPTION = options<EitherOptions>({
+  batch: count(1, BATCH_MESSAGES_MAX),
   messagesPerTask: count(1, TASK_MESSAGES_MAX),
   concurrency: optional(wholeNumber(1)),
   signal: optional(abortSignal),
@@ -212,6 +231,15 @@ export const RUN_OPTIONS: Check<EitherOptions> = options<EitherOptions>({
   handlerWarning: optional(duration(milliseconds())),
   handlerTimeout: optional(duration(milliseconds())),
 });
+
+export const RUN_OPTIONS: Check<EitherOptions> = (value, field) => {
+  const checked = EACH_RUN_OPTION(value, field);
+  if (checked.batch === undefined || checked.messagesPerTask === undefined) return checked;
+  throw invalidArgument(
+    'batch',
+    'it is for many groups, and messagesPerTask is for one; give only one of them',
+  );
+};
 
 export const CLOSE_OPTIONS: Check<CheckedClose> = options<CheckedClose>({
   timeout: optional(duration(milliseconds())),

@@ -6,7 +6,9 @@ import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import { SeriatimError } from '../contracts/error.ts';
 import type { Identified } from '../contracts/record.ts';
 import { randomWord } from '../runtime/random-word.ts';
+import { BatchPool } from './batch-pool.ts';
 import {
+  type BatchOptions,
   CLOSE_OPTIONS,
   type CloseOptions,
   CONSUMER_OPTIONS,
@@ -18,7 +20,13 @@ import {
   type StreamConfig,
   type TaskOptions,
 } from './consumer-config.ts';
-import { type ConsumerEvents, lostChannel, refusedChannel, streamErrorChannel } from './consumer-events.ts';
+import {
+  type ConsumerEvents,
+  type FailedEvent,
+  lostChannel,
+  refusedChannel,
+  streamErrorChannel,
+} from './consumer-events.ts';
 import type { ConsumerStreamsListener } from './consumer-streams.ts';
 import { ConsumerStreams } from './consumer-streams.ts';
 import type { Delivery } from './delivery.ts';
@@ -46,6 +54,7 @@ interface Parts {
   readonly intake: Intake;
   readonly reporter: EventReporter;
   readonly suspects: SuspectGate;
+  readonly deliveries: () => AsyncIterableIterator<ConsumedBatch, undefined>;
 }
 
 const parts = new WeakMap<Consumer, Parts>();
@@ -55,6 +64,10 @@ export function trustSuspects(consumer: Consumer): void {
   const { suspects } = parts.get(consumer) as Parts;
   suspects.policy = 'clear';
 }
+
+/** For a consumer that only passes messages on. Gives them as they come from the brokers. */
+export const deliveriesOf = (consumer: Consumer): AsyncIterableIterator<ConsumedBatch, undefined> =>
+  (parts.get(consumer) as Parts).deliveries();
 
 /** How a node steers the consumer of a remote worker. */
 export interface Embedded {
@@ -107,8 +120,8 @@ export type StepConsumer = RunsSteps<Identified<ConsumedMessage>> & Consumer;
  * and join or leave without a rebalance. Delivery is at least once. For a message that crashes the
  * process, see {@link ConsumedMessage.attempt}.
  *
- * Take messages in one of three ways: `for await (const message of consumer)`, {@link batches}, or
- * {@link run}. The consumer opens its streams when you start.
+ * Take messages with {@link run}, or with `for await (const message of consumer)`. The consumer
+ * opens its streams when you start.
  *
  * @example
  * ```ts
@@ -136,10 +149,12 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly #hasSteps: boolean;
   #taking = false;
   #watch: HandlerWatch | null = null;
-  #pool: HandlerPool | null = null;
+  #pool: HandlerPool | BatchPool | null = null;
   #closing: Promise<void> | null = null;
   #closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS;
   #failure: SeriatimError | null = null;
+  /** Why it has closed itself. Unlike after a failure, it leaves cleanly, so nothing counts as a crash. */
+  #halted: SeriatimError | null = null;
   /** Set if the time limit ended `close`. */
   #unclean: SeriatimError | null = null;
 
@@ -181,6 +196,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       reporter: this.#reporter,
       suspects: this.#suspects,
       identity,
+      deliveries: () => new BatchIterator(...this.#beginLoop()),
     });
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
     this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);
@@ -196,26 +212,23 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * or {@link close}. Throws a {@link SeriatimError}.
    */
   [Symbol.asyncIterator](): AsyncIterableIterator<ConsumedMessage, undefined> {
-    this.#beginLoop();
-    const failure = (): SeriatimError | null => this.#failure;
-    return new MessageIterator(this.#intake, failure, () => {
-      this.#taking = false;
-    });
+    return new MessageIterator(...this.#beginLoop());
   }
 
   /**
-   * Gives messages in batches, as they come from the broker. Each batch is from one partition. This
-   * is faster than single messages. If your code needs a long time for a batch, lower
-   * `creditMessages` to get smaller batches.
+   * Calls `handler` for each *batch*: up to `batch` messages of any groups, each group's in order.
+   * The handler must do all of its work or none, or be safe to repeat.
+   *
+   * - If it returns, all messages are acknowledged.
+   * - If it throws, it is called with each half. A message fails, is rejected or is postponed only
+   *   when it comes alone. The later messages of its group then wait.
+   * - The messages of a call share one signal. If it aborts because a lease is lost, nothing is
+   *   acknowledged, and the other groups come again without a failure.
+   * - Messages whose attempt is above 1 come in batches of their own.
+   *
+   * `concurrency` and the time limits count calls. Throws INVALID_ARGUMENT with steps.
    */
-  batches(): AsyncIterableIterator<ConsumedBatch, undefined> {
-    this.#beginLoop();
-    const failure = (): SeriatimError | null => this.#failure;
-    return new BatchIterator(this.#intake, failure, () => {
-      this.#taking = false;
-    });
-  }
-
+  run(handler: TaskHandler<Identified<ConsumedMessage>>, options: BatchOptions): Promise<void>;
   /**
    * Calls `handler` for each *task*: the next messages of one group, 1 to `messagesPerTask`.
    *
@@ -258,12 +271,15 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   async run(handler: MessageHandler<never> | TaskHandler<never>, options: RunOptions = {}): Promise<void> {
     const call = callback<(...given: unknown[]) => void | Promise<void>>()(handler, 'handler');
     const {
-      concurrency = DEFAULT_CONCURRENCY,
+      batch,
+      concurrency = batch === undefined ? DEFAULT_CONCURRENCY : 1,
       messagesPerTask,
       signal,
       close: closeMilliseconds = DEFAULT_CLOSE_MILLISECONDS,
       ...times
     } = RUN_OPTIONS(options, 'options');
+    if (batch !== undefined && this.#hasSteps)
+      throw invalidArgument('batch', 'a step is for one group; use messagesPerTask');
     this.#begin();
     this.#closeMilliseconds = closeMilliseconds;
     this.#keeper.handled = true;
@@ -271,24 +287,30 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     if (signal?.aborted === true) abort();
     else signal?.addEventListener('abort', abort, { once: true });
     this.#watch = new HandlerWatch(times, (event) => this.#reporter.tell('slow', event));
-    this.#pool = new HandlerPool({
+    const shared = {
       intake: this.#intake,
       clock: this.#cluster.clock,
       watch: this.#watch,
-      suspects: this.#suspects,
-      handler: (task, step) => {
-        // The handler gets a copy of the task, because it may change its array.
-        const given = messagesPerTask === undefined ? task[0] : [...task];
-        return step === null ? call(given) : call(given, step);
-      },
-      messagesPerTask: messagesPerTask ?? 1,
       concurrency,
-      onFailed: (event) => this.#reporter.tell('failed', event),
-    });
+      onFailed: (event: FailedEvent) => this.#reporter.tell('failed', event),
+    };
+    if (batch !== undefined) this.#pool = new BatchPool({ ...shared, handler: call, size: batch });
+    else
+      this.#pool = new HandlerPool({
+        ...shared,
+        suspects: this.#suspects,
+        handler: (task, step) => {
+          // The handler gets a copy of the task, because it may change its array.
+          const given = messagesPerTask === undefined ? task[0] : [...task];
+          return step === null ? call(given) : call(given, step);
+        },
+        messagesPerTask: messagesPerTask ?? 1,
+      });
     await this.#pool.finished;
     signal?.removeEventListener('abort', abort);
     if (this.#failure !== null) throw this.#failure;
     await this.close();
+    if (this.#halted !== null) throw this.#halted;
     if (this.#unclean !== null) throw this.#unclean;
   }
 
@@ -375,9 +397,13 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.#pool?.abandon();
   }
 
-  #beginLoop(): void {
+  #beginLoop(): ConstructorParameters<typeof MessageIterator> {
     if (this.#hasSteps) throw invalidArgument('steps', 'a loop has no steps; take the messages with run()');
     this.#begin();
+    const onReturn = (): void => {
+      this.#taking = false;
+    };
+    return [this.#intake, () => this.#failure ?? this.#halted, onReturn];
   }
 
   #begin(): void {
@@ -396,7 +422,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       stalled: (now, milliseconds) => {
         this.#keeper.look(now, milliseconds);
         this.#streams.flush();
-        this.#pool?.stalled(milliseconds);
+        if (this.#pool instanceof HandlerPool) this.#pool.stalled(milliseconds);
       },
       recovered: (now) => {
         this.#watch?.look(now);
@@ -458,6 +484,11 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       refused: (sent, code) => this.#refused(sent, code),
       stepRefused: (event) => this.#stepRefused(event),
       unreadable: (event) => this.#reporter.tell('failed', event),
+      halt: (error) => {
+        this.#halted ??= error;
+        void this.close();
+        return this.flush();
+      },
       streamError: (address, error) => {
         this.#reporter.tell('streamError', { topic, address, error });
         streamErrorChannel.publish({ topic, address, error });

@@ -23,6 +23,7 @@ import {
 } from '@seriatim/protocol';
 import { type Duration, invalidArgument } from '../contracts/arguments.ts';
 import type { ConsumedMessage, LeaseToken, NackOptions } from '../contracts/consumed-message.ts';
+import type { SeriatimError } from '../contracts/error.ts';
 import { type IdContent, idContentOf, setOwnId } from '../contracts/lazy-id.ts';
 import { type PostponeOptions, postponeDelay, readPostponeOptions } from '../contracts/postpone.ts';
 import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
@@ -97,6 +98,15 @@ export class DeliveredRun {
     return Math.max(0, Math.min(this.length, unreadable.after + 1 - this.sequence) - this.#next);
   }
 
+  get nextAttempt(): number {
+    return this.#next === 0 ? this.attempt : 1;
+  }
+
+  /** The size of the next message. */
+  get nextBytes(): number {
+    return bytesOf(this.response, this.row + this.#next, 1);
+  }
+
   /** True if a timer of an earlier step may have to come first. Only the broker can deliver it. */
   get followsTimer(): boolean {
     return this.stored === null && this.lease.steps?.isTimerBefore(this.timestamp) === true;
@@ -125,10 +135,7 @@ export class DeliveredRun {
    * even before it reads the broker's event.
    */
   take(now: number): DeliveredMessage | null {
-    if (this.left > 0 && this.lease.isOver(now)) this.lease.expire();
-    // Another consumer may be far ahead in this group by now.
-    const { doubtfulAt } = this.lease;
-    if (this.left > 0 && doubtfulAt !== null && now >= doubtfulAt) this.lease.release();
+    if (this.left > 0) this.lease.endIfStale(now);
     if (this.left > 0 && this.followsTimer) this.lease.release();
     if (this.left === 0) {
       this.#release();
@@ -185,6 +192,8 @@ export class DeliveredMessage implements ConsumedMessage {
   /** Set with the content, before a handler can change that. */
   #idContent: IdContent | null = null;
   #interrupted: AbortSignal | null = null;
+  /** In a batch, it has the signal of the whole call. */
+  #call: AbortController | null = null;
 
   constructor(run: DeliveredRun, step: number) {
     this.#run = run;
@@ -243,7 +252,7 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   get signal(): AbortSignal {
-    return this.#interrupted ?? this.#run.lease.signal;
+    return this.#call?.signal ?? this.#interrupted ?? this.#run.lease.signal;
   }
 
   get settled(): boolean {
@@ -251,9 +260,25 @@ export class DeliveredMessage implements ConsumedMessage {
     return lease.ended || lease.ackTo >= this.sequence;
   }
 
+  /** Not for applications. */
+  get lease(): Lease {
+    return this.#run.lease;
+  }
+
   /** True if its group was paused after the delivery. Not for applications. */
   get recalled(): boolean {
     return this.#run.lease.recalled;
+  }
+
+  /** A subscription that is created again gets another id. 0: unknown. Not for applications. */
+  get subscriptionId(): number {
+    return this.#run.lease.subscriptionId;
+  }
+
+  /** True if the consumer has failed it, postponed it, or given it back. Not for applications. */
+  get comesAgain(): boolean {
+    const { failure, ackTo } = this.#run.lease;
+    return failure !== null && ackTo < this.sequence;
   }
 
   /** Its encoded size. Not for applications. */
@@ -356,8 +381,23 @@ export class DeliveredMessage implements ConsumedMessage {
 
   /** Aborts the message's signal. Not for applications. */
   interrupt(reason: unknown): void {
+    if (this.#call !== null) {
+      this.#call.abort(reason);
+      return;
+    }
     this.#interrupted = this.signal;
     this.#run.lease.interrupt(reason);
+  }
+
+  /** Takes a copy for a call of a batch handler; null if it is settled. Not for applications. */
+  again(call: AbortController, now: number): DeliveredMessage | null {
+    const { lease } = this.#run;
+    if (!this.settled) lease.endIfStale(now);
+    if (this.settled) return null;
+    const message = new DeliveredMessage(this.#run, this.#step);
+    message.#call = call;
+    lease.taken = this.sequence;
+    return message;
   }
 
   /** Gives the group back as if no message had been taken. Not for applications. */
@@ -365,6 +405,14 @@ export class DeliveredMessage implements ConsumedMessage {
     const { lease } = this.#run;
     lease.taken = lease.ackTo;
     lease.release();
+  }
+
+  /**
+   * Closes its consumer, whose `run` or loop then throws `error`. Resolves when the broker has
+   * answered what was settled or given back so far. Not for applications.
+   */
+  async halt(error: SeriatimError): Promise<void> {
+    await this.#run.lease.consumer?.halt(error);
   }
 
   /**

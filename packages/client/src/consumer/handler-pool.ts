@@ -1,16 +1,13 @@
-import { AsyncResource } from 'node:async_hooks';
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { ClientClock } from '../contracts/ports.ts';
 import { isPostpone } from '../contracts/postpone.ts';
-import { isError, reasonOf } from '../contracts/reason.ts';
-import { RejectMessage } from '../contracts/reject-message.ts';
-import { type ProcessStart, tracingChannel } from '../contracts/tracing.ts';
 import { Fifo } from '../runtime/fifo.ts';
 import { outsideStep, runStep } from '../runtime/step-context.ts';
 import { Ahead } from './ahead.ts';
 import type { FailedEvent } from './consumer-events.ts';
 import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { type HandlerPace, smoothed, WAITING_MILLISECONDS_MAX } from './demand.ts';
+import { failedEvent, processChannel, settleWith, tracedCall } from './handler-call.ts';
 import type { HandlerWatch } from './handler-watch.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
@@ -21,7 +18,7 @@ import { OpenStep } from './steps/open-step.ts';
 import { StepChain } from './steps/step-chain.ts';
 import type { SuspectGate } from './suspect-gate.ts';
 import { fillTask, type Task } from './task.ts';
-import { signalIn, unwrapped } from './wrapped-signals.ts';
+import { unwrapped } from './wrapped-signals.ts';
 
 /**
  * Handles one message. If it returns, the message is acknowledged. If it throws or returns an
@@ -29,10 +26,7 @@ import { signalIn, unwrapped } from './wrapped-signals.ts';
  */
 export type MessageHandler<Message = ConsumedMessage> = (message: Message) => unknown;
 
-/**
- * Handles the next messages of one group; there is at least one. If it returns, all are
- * acknowledged.
- */
+/** Handles a task or a batch, which has at least one message. If it returns, all are acknowledged. */
 export type TaskHandler<Message = ConsumedMessage> = (messages: [Message, ...Message[]]) => unknown;
 
 /** How many tasks of one group are handled in a row before another group has its turn. */
@@ -53,9 +47,6 @@ const TRIP_MILLISECONDS = 1;
 const TRIP_MILLISECONDS_PER_TASK = 0.1;
 /** Smaller steps are limited only by the number of unsettled messages. */
 const COUNTED_STEP_BYTES_MIN = 2_048;
-
-const processChannel = tracingChannel('seriatim:process:start');
-const processEndChannel = tracingChannel('seriatim:process:end');
 
 /**
  * A group in the pool, with its waiting runs. If the group was lost and leased again, the runs of
@@ -302,7 +293,10 @@ export class HandlerPool {
     } else if (steps !== null) {
       group.step = new OpenStep(steps, task[0], lastOf(task));
     }
-    return processChannel.hasSubscribers ? this.#tracedCall(task, group.step) : this.#call(task, group.step);
+    const { step } = group;
+    return processChannel.hasSubscribers
+      ? tracedCall(task, this.#call.bind(this, task, step))
+      : this.#call(task, step);
   }
 
   #call(task: Task, step: OpenStep | StepChain | null): Promise<void> | null {
@@ -313,37 +307,6 @@ export class HandlerPool {
         : runStep(this.#handler, task, step);
     if (isPromise(result)) return Promise.resolve(result);
     throwIfError(result);
-    return null;
-  }
-
-  /** As `#call`, but it tells tracing tools, and runs in the context that one chose. */
-  #tracedCall(task: Task, step: OpenStep | StepChain | null): Promise<void> | null {
-    const handle = (): Promise<void> | null => this.#call(task, step);
-    let inContext = handle;
-    const start: ProcessStart = {
-      subscription: task[0].subscription,
-      message: task[0],
-      messages: task,
-      useCurrentContext() {
-        inContext = AsyncResource.bind(handle);
-      },
-    };
-    const succeed = (): void => {
-      processEndChannel.publish({ start, failed: false, error: undefined });
-    };
-    const fail = (error: unknown): never => {
-      if (isPostpone(signalIn(error))) succeed();
-      else processEndChannel.publish({ start, failed: true, error });
-      throw error;
-    };
-    processChannel.publish(start);
-    try {
-      const working = inContext();
-      if (working !== null) return working.then(throwIfError).then(succeed, fail);
-    } catch (error) {
-      fail(error);
-    }
-    succeed();
     return null;
   }
 
@@ -380,21 +343,10 @@ export class HandlerPool {
     this.#measure(group, task, !isPostpone(error));
     const { ackTo } = (group.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
-    if (isPostpone(error)) {
-      // A step can't end early, so only a task of one message shows which message has to wait.
-      if (group.step !== null && !error.whole) task[0].splitTask(lastOf(task));
-      const { delayMilliseconds, keepFailures, whole } = error;
-      if (!message.settled) message.postpone(delayMilliseconds, error, { keepFailures, whole });
-      return;
-    }
-    const { topic, partition, sequence, attempt } = message;
-    this.#onFailed({ topic, partition, group: message.group, sequence, attempt, error });
-    task[0].splitTask(lastOf(task));
-    // The handler has settled the message itself, or the lease has ended.
-    if (message.settled) return;
-    if (error instanceof RejectMessage) message.reject(reasonOf(error));
-    // The text of a plain Error was written for this place. Others, like TypeError, need a stack.
-    else message.nack({ reason: isError(error) && error.name !== 'Error' ? error : reasonOf(error) });
+    if (!isPostpone(error)) this.#onFailed(failedEvent(message, error));
+    // A step can't end early, so only a task of one message shows which message has to wait.
+    if (!isPostpone(error) || (group.step !== null && !error.whole)) task[0].splitTask(lastOf(task));
+    settleWith(error, message);
   }
 
   /** A handler has ended. Its time decides how many messages the broker gives at a time. */
@@ -439,10 +391,7 @@ export class HandlerPool {
       const each = Math.max(milliseconds, now - begunAt < LONG_MILLISECONDS ? 0 : now - begunAt);
       const tasks = Math.ceil((lease.last - lease.taken) / this.#pace.messagesInTask(run.messageBytes));
       if (tasks * each <= WAITING_MILLISECONDS_MAX) continue;
-      lease.shed = true;
-      // The extension tells the broker the new limit, so that it sends no more.
-      lease.groupMessages = 1;
-      lease.extend(0);
+      lease.dropWaiting();
       while (runs[0]?.lease === lease) runs.shift()?.take(now);
     }
   }

@@ -135,6 +135,12 @@ export class Lease {
   keptUntil: number | null = null;
   /** The subscription's name. */
   subscription = '';
+  /** Called when the lease ends while a batch has its messages. */
+  onEnd: (() => void) | null = null;
+  /** The subscription's id; 0: the node has not named it. */
+  subscriptionId = 0;
+  /** Null for a fake message. */
+  consumer: { halt(error: SeriatimError): Promise<void> } | null = null;
   /** Set by {@link failAfter}. */
   unreadable: Unreadable | null = null;
   /** Of the subscription. A reset ends the lease. */
@@ -313,6 +319,19 @@ export class Lease {
     this.#endWith({ kind: SETTLEMENT_KIND_RELEASE, sequence: 0, milliseconds: 0, reason: '' });
   }
 
+  /** Drops the waiting messages. The extension tells the broker to send no more. */
+  dropWaiting(): void {
+    this.shed = true;
+    this.groupMessages = 1;
+    this.extend(0);
+  }
+
+  /** Call it before a message begins. Ends the lease if another consumer might have the group. */
+  endIfStale(now: number): void {
+    if (this.isOver(now)) this.expire();
+    else if (this.doubtfulAt !== null && now >= this.doubtfulAt) this.release();
+  }
+
   /** Drops the waiting messages, and gives the group back when those in hand are settled. */
   recall(): void {
     this.#recalled = true;
@@ -402,6 +421,7 @@ export class Lease {
     this.#reason = code;
     if (this.#controller !== null) this.#abort(this.#controller);
     if (this.trial !== null) this.#endTrial();
+    this.onEnd?.();
   }
 
   /** Aborts the signal that the application has. If the lease goes on, it gets a new signal. */

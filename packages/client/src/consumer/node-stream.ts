@@ -17,6 +17,7 @@ import {
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_REJECT,
 } from '@seriatim/protocol';
+import type { SeriatimError } from '../contracts/error.ts';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import { AnswerWait } from './answer-wait.ts';
 import type { StreamConfig } from './consumer-config.ts';
@@ -53,6 +54,8 @@ export interface DeliveryListener {
   stepRefused(event: ConsumeEvent): void;
   /** A message can't be decoded, so it is rejected. */
   unreadable(event: FailedEvent): void;
+  /** Closes the consumer with this error. Resolves when its settlements are answered. */
+  halt(error: SeriatimError): Promise<void>;
 }
 
 /** What a stream tells the part that opened it. */
@@ -362,6 +365,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
         lease = new Lease(topic, partition, group, routeEpoch, first, this.#onExpired);
         leases.attach(lease, this, tokenEpoch, counter);
         lease.subscription = this.#options.subscription;
+        lease.subscriptionId = response.subscriptionId ?? 0;
+        lease.consumer = this.#options.listener;
         lease.generation = response.generation;
         // Only the first message of a lease starts its time; more messages do not renew it.
         lease.leaseMilliseconds = leaseMilliseconds;

@@ -3,7 +3,7 @@ import type { DeliveredMessage, DeliveredRun } from './delivery.ts';
 import type { Lease } from './lease.ts';
 import { settingStep } from './steps/earlier/listed-timers.ts';
 
-/** The messages of one call of a handler: at least one, of one lease, in order. */
+/** The messages of one call of a handler: at least one. Only a batch has several leases. */
 export type Task = [DeliveredMessage, ...DeliveredMessage[]];
 
 /** Messages for later calls of a remote handler fill a task only up to this size. */

@@ -178,10 +178,16 @@ export function hasMethods(value: unknown, ...names: readonly string[]): value i
   return names.every((name) => typeof Reflect.get(value, name) === 'function');
 }
 
+/** What to do in place of options that other brokers have. */
+const INSTEAD = new Map([
+  ['compact', "to keep each group's last value, store it as the state of a step"],
+  ['filter', 'to leave messages out, use an `if` in the handler'],
+]);
+
 /** The error for a field that is not among `known`. It suggests the nearest one. */
 export function unknownOption(name: string, known: readonly string[], prefix = ''): SeriatimError {
-  const nearest = nearestName(name, known);
-  return invalidArgument(prefix + name, `no such option; the nearest known one is "${prefix}${nearest}"`);
+  const hint = INSTEAD.get(name) ?? `the nearest known one is "${prefix}${nearestName(name, known)}"`;
+  return invalidArgument(prefix + name, `no such option; ${hint}`);
 }
 
 function copier<T>(

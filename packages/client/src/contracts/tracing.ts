@@ -16,7 +16,7 @@ export interface TracingEvents {
   'seriatim:call:start': CallStart;
   /** The caller gets the reply. If the call has `failed`, it gets `error`. */
   'seriatim:call:end': { readonly start: CallStart; readonly failed: boolean; readonly error: unknown };
-  /** A `for await` loop takes a message, alone or in a batch. */
+  /** A `for await` loop takes a message. */
   'seriatim:receive': ConsumeStep;
   /** `Consumer.run` is about to call its handler. */
   'seriatim:process:start': ProcessStart;
@@ -66,7 +66,7 @@ export interface ConsumeStep {
 
 /** A call of a handler. */
 export interface ProcessStart extends ConsumeStep {
-  /** All messages of the call; `message` is the first. `messagesPerTask` allows more than one. */
+  /** All messages of the call; `message` is the first. A task or a batch can have several. */
   readonly messages: readonly ConsumedMessage[];
   /** Makes the handler run in the asynchronous context of this call. */
   useCurrentContext(): void;

@@ -31,8 +31,9 @@ export async function startWorker(
   givenOptions: unknown,
 ): Promise<EntityWorker> {
   const methods = withHandlers(definition, handlers);
-  const { messagesPerTask, ...options } = RUN_OPTIONS(givenOptions, 'options');
+  const { messagesPerTask, batch, ...options } = RUN_OPTIONS(givenOptions, 'options');
   if (messagesPerTask !== undefined) throw invalidArgument('messagesPerTask', 'a method handles one message');
+  if (batch !== undefined) throw invalidArgument('batch', 'a method handles one message');
   const setup = new EntitySetup(cluster, definition);
   await setup.ensureEntity();
 

@@ -1,6 +1,7 @@
 import type { EventEmitter } from 'node:events';
 import type { Consumer } from '../consumer/consumer.ts';
 import {
+  type BatchOptions,
   type MessageOptions,
   RUN_OPTIONS,
   type RunOptions,
@@ -80,6 +81,11 @@ export class TypedConsumer<Value> {
   }
 
   /**
+   * Calls `handler` for each batch, as {@link Consumer.run} does. A message that does not fit the
+   * schema never reaches the handler, and is rejected.
+   */
+  run(handler: (messages: TypedTask<Value>) => unknown, options: BatchOptions): Promise<void>;
+  /**
    * Calls `handler` for each task, as {@link Consumer.run} does. A task ends before a message that
    * does not fit the schema. That message is rejected after the handler has returned.
    */
@@ -95,7 +101,9 @@ export class TypedConsumer<Value> {
   ): Promise<void>;
   async run(handler: (given: never) => unknown, options?: RunOptions): Promise<void> {
     const call = callback<(given: unknown, step?: JsonStep) => unknown>()(handler, 'handler');
-    const { messagesPerTask, ...others } = RUN_OPTIONS(options, 'options');
+    const { messagesPerTask, batch, ...others } = RUN_OPTIONS(options, 'options');
+    if (batch !== undefined)
+      return this.#consumer.run((messages) => this.#handleBatch(messages, call), { ...others, batch });
     const handle = messagesPerTask === undefined ? ([first]: TypedMessage<Value>[]) => call(first) : call;
     const taskOptions = { ...others, messagesPerTask: messagesPerTask ?? 1 };
     const handleStep = (task: unknown[], step: JsonStep): unknown =>
@@ -157,6 +165,20 @@ export class TypedConsumer<Value> {
   #endStep(step: JsonStep, result: unknown): unknown {
     throwIfError(result);
     return step.end();
+  }
+
+  /** A value that does not fit fails the whole call, and the consumer's search finds it. */
+  async #handleBatch(
+    messages: readonly [ConsumedMessage, ...ConsumedMessage[]],
+    handler: (batch: TypedMessage<Value>[]) => unknown,
+  ): Promise<unknown> {
+    const batch: TypedMessage<Value>[] = [];
+    for (const message of messages) {
+      const result = readValue(this.#schema, message.value);
+      batch.push(withValue(message, accepted('then' in result ? await result : result)));
+    }
+    messages[0].signal.throwIfAborted();
+    return handler(batch);
   }
 
   async #handle(
@@ -230,6 +252,10 @@ const PLAIN = Symbol.for('seriatim.plain');
 export const subscriptionOf = (message: object): string | undefined =>
   Reflect.get(message, PLAIN)?.subscription ??
   (Object.hasOwn(message, 'subscription') ? undefined : Reflect.get(message, 'subscription'));
+
+/** The delivered message behind a plain or typed one. A copy has none, nor has a reader's message. */
+export const deliveredOf = (message: object): DeliveredMessage | undefined =>
+  subscriptionOf(message) === undefined ? undefined : (Reflect.get(message, PLAIN) ?? message);
 
 /** The bytes of a plain or typed message's value. A copy of a typed message has none. */
 export function storedValueOf(message: object): Uint8Array | undefined {

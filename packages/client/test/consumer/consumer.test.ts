@@ -9,6 +9,7 @@ import {
 import { describe, expect, it, vi } from 'vitest';
 import type { LeaseLostEvent, RefusedEvent } from '../../src/consumer/consumer-events.ts';
 import type { ConsumedMessage } from '../../src/contracts/consumed-message.ts';
+import { deliveriesOf } from '../../src/internal.ts';
 import { failure } from '../producer/producer-setup.ts';
 import { setUp, take } from './consumer-setup.ts';
 
@@ -281,7 +282,7 @@ describe('Consumer, message by message', () => {
     const member = consumer();
     let count = 0;
     const all = async (): Promise<void> => {
-      for await (const batch of member.batches()) {
+      for await (const batch of deliveriesOf(member)) {
         for (const message of batch) expect(message.partition).toBe(batch.partition);
         count += batch.messages.length;
         batch.ack();
@@ -342,7 +343,7 @@ describe('Consumer, beginning and end', () => {
     const member = consumer();
     const first = await clock.until(take(member, 2));
     const second = take(member, 2);
-    expect(() => member.batches()).toThrow('one at a time');
+    expect(() => deliveriesOf(member)).toThrow('one at a time');
     const sequences = [...first, ...(await clock.until(second))].map(({ sequence }) => sequence);
     expect(sequences).toEqual([1, 2, 3, 4]);
     await clock.until(member.close());
@@ -360,7 +361,7 @@ describe('Consumer, beginning and end', () => {
     const member = consumer();
     expect((await clock.until(failure(take(member, 1)))).code).toBe('UNKNOWN_SUBSCRIPTION');
     expect(asked).toBe(1);
-    expect(() => member.batches()).toThrow('there is none');
+    expect(() => deliveriesOf(member)).toThrow('there is none');
     await clock.until(member.close());
   });
 

@@ -1,6 +1,7 @@
 import { Buffer } from 'node:buffer';
 import { describe, expect, it } from 'vitest';
 import { CreditAccount } from '../../src/consumer/credit.ts';
+import { deliveriesOf } from '../../src/internal.ts';
 import { setUp, take } from './consumer-setup.ts';
 
 describe('CreditAccount', () => {
@@ -54,7 +55,7 @@ describe('Consumer', () => {
     const { clock, subscriptions, consumer, publish } = setUp();
     publish(600, 60);
     const member = consumer({ creditMessages: 30, creditBytes: 100_000 });
-    const loop = member.batches();
+    const loop = deliveriesOf(member);
     const { value: first } = await clock.until(loop.next());
     await clock.pass(1000);
     const given = (): number => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { Demand, HandlerPace } from '../../src/consumer/demand.ts';
+import { deliveriesOf } from '../../src/internal.ts';
 import { setUp } from './consumer-setup.ts';
 
 describe('Demand', () => {
@@ -117,7 +118,7 @@ describe('Consumer.batches', () => {
     member.events.on('leaseLost', ({ group }) => lost.push(group));
     let batches = 0;
     const loop = (async () => {
-      for await (const batch of member.batches()) {
+      for await (const batch of deliveriesOf(member)) {
         batch.ack();
         await clock.sleep(++batches < 19 ? 1000 : 60_000);
       }

@@ -1,6 +1,8 @@
 /** What operators can do with retrying groups, against the code of a real node. */
+
 import { once } from 'node:events';
 import type { ConsumedMessage, GroupResolution, NewSubscription } from '@seriatim/client';
+import { deliveriesOf } from '@seriatim/client/internal';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { TestBroker } from '../../src/index.ts';
 
@@ -148,7 +150,7 @@ describe.each(RESOLUTIONS.slice(1))('%j while a loop holds later messages', (res
     const loop = broker.cluster.consumer({ topic: 't', subscription: 's' });
     const held: ConsumedMessage[] = [];
     void (async () => {
-      for await (const batch of loop.batches()) held.push(...batch);
+      for await (const batch of deliveriesOf(loop)) held.push(...batch);
     })();
     const values = (): string[] => held.map(({ value }) => `${value}`);
     await broker.advance('1m');

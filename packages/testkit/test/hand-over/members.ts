@@ -1,5 +1,7 @@
 /** The ways in which an application takes messages. Each one follows a {@link HandlingRecord}. */
+
 import type { Cluster, ConsumedMessage, Consumer } from '@seriatim/client';
+import { deliveriesOf } from '@seriatim/client/internal';
 import { TASK_OUTCOME_DONE, TASK_OUTCOME_FAILED, TASK_OUTCOME_POSTPONED } from '@seriatim/protocol';
 import type { ServingNode } from '../../src/nodes/simulated-cluster.ts';
 import { NAMES, SimulatedWorker } from '../slow/work/simulated-worker.ts';
@@ -39,23 +41,14 @@ export const MEMBERS = {
 
   batches: (surroundings) => {
     const consumer = consumerOf(surroundings);
-    const settleInOrder = async (messages: readonly ConsumedMessage[]): Promise<void> => {
-      for (const message of messages) {
-        if (message.settled) return;
-        const outcome = await handle(surroundings, message);
-        if (outcome === 'done') message.ack();
-        else if (outcome === 'fail') message.nack();
-        else message.postpone(POSTPONE_MILLISECONDS);
-      }
-    };
+    const running = consumer.run((messages) => settleEach(surroundings, messages), { batch: 100 });
+    return () => consumer.close().then(() => running);
+  },
+
+  deliveries: (surroundings) => {
+    const consumer = consumerOf(surroundings);
     const loop = async (): Promise<void> => {
-      for await (const batch of consumer.batches()) {
-        const messages = [...batch];
-        const groups = [...new Set(messages.map(({ group }) => group))];
-        await Promise.all(
-          groups.map((name) => settleInOrder(messages.filter(({ group }) => group === name))),
-        );
-      }
+      for await (const { messages } of deliveriesOf(consumer)) await settleEach(surroundings, messages);
     };
     const looping = loop();
     return () => {
@@ -106,6 +99,20 @@ export const MEMBERS = {
     };
   },
 } satisfies Record<string, Member>;
+
+/** Handles the groups side by side, and settles each message itself. */
+function settleEach(surroundings: Surroundings, messages: readonly ConsumedMessage[]): Promise<unknown> {
+  const settleInOrder = async (name: string): Promise<void> => {
+    for (const message of messages.filter(({ group }) => group === name)) {
+      if (message.settled) return;
+      const outcome = await handle(surroundings, message);
+      if (outcome === 'done') message.ack();
+      else if (outcome === 'fail') message.nack();
+      else message.postpone(POSTPONE_MILLISECONDS);
+    }
+  };
+  return Promise.all([...new Set(messages.map(({ group }) => group))].map(settleInOrder));
+}
 
 function consumerOf({ connect, record }: Surroundings): Consumer {
   const consumer = connect().consumer(NAMES);

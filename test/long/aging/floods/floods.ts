@@ -1,6 +1,8 @@
 /** The floods. Each uses the longest names and ids, and topics with default settings. */
+
 import { randomBytes } from 'node:crypto';
 import type { OrderedMessage, OrderedProducer, ReadOptions, Step } from '@seriatim/client';
+import { deliveriesOf } from '@seriatim/client/internal';
 import { withoutConnectionLines } from '../without-connection-lines.ts';
 import type { FloodClient } from './flood-client.ts';
 
@@ -116,7 +118,7 @@ export const FLOODS: Readonly<Record<string, Flood>> = {
         const consumer = client.own(
           withoutConnectionLines(cluster.consumer({ topic, subscription: name, creditMessages: 8 })),
         );
-        consumer.batches().next().catch(client.noteError);
+        deliveriesOf(consumer).next().catch(client.noteError);
       };
     },
   },

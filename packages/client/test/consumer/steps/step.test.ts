@@ -3,6 +3,7 @@ import { crc32 } from 'node:zlib';
 import { CONSUME_EVENT_KIND_LEASE_LOST, GROUP_TIMERS_MAX, RefusalError } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import { type ConsumedMessage, Postpone, RejectMessage, type Step } from '../../../src/index.ts';
+import { deliveriesOf } from '../../../src/internal.ts';
 import { fired, LEASE, sentBy, setUpSteps, stateOf, stored, TIMESTAMP } from './step-setup.ts';
 
 const append = ({ value }: ConsumedMessage, step: Step): void => step.set(`${step.state ?? ''}${value}`);
@@ -184,6 +185,6 @@ it('reports a parked group once if a failure follows the refused step', async ()
 
 it('refuses loops', () => {
   const consumer = setUpSteps().consumer();
-  expect(() => consumer.batches()).toThrow('run()');
+  expect(() => deliveriesOf(consumer)).toThrow('run()');
   expect(() => consumer[Symbol.asyncIterator]()).toThrow('run()');
 });

@@ -36,6 +36,8 @@ const INTERNAL = [
   'onClose',
   'sleep',
   'interrupt',
+  'again',
+  'halt',
   'giveBack',
   'detach',
   'splitTask',

@@ -95,6 +95,10 @@ const RUNNING = {
     const options = { concurrency: 2, signal: handled.signal, close: 1_000 };
     return { handler: () => handled.abort(), options };
   },
+  'run with batches': () => {
+    const handled = new AbortController();
+    return { handler: () => handled.abort(), options: { batch: 10, signal: handled.signal } };
+  },
   'run with tasks': () => {
     const handled = new AbortController();
     return { handler: () => handled.abort(), options: { messagesPerTask: 10, signal: handled.signal } };
@@ -253,12 +257,11 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
   },
   Consumer: {
     make: (scene) => scene.consumer(),
-    calls: { ...RUNNING, batches: none, 'Symbol.asyncIterator': none, flush: none, stop: none },
+    calls: { ...RUNNING, 'Symbol.asyncIterator': none, flush: none, stop: none },
   },
   TypedConsumer: { make: (scene) => scene.own(scene.typed.consumer({ subscription: 's' })), calls: RUNNING },
   ConsumedMessage: { make: (scene) => scene.message(), calls: SETTLING },
   TypedMessage: { make: (scene) => scene.typedMessage(), calls: SETTLING },
-  ConsumedBatch: { make: (scene) => scene.batch(), calls: { ack: none, 'Symbol.iterator': none } },
   Reader: {
     make: ({ cluster }) => new client.Reader({ cluster }),
     calls: {

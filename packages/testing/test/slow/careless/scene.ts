@@ -3,7 +3,6 @@ import {
   type BrokerConnection,
   Cluster,
   type ClusterOptions,
-  type ConsumedBatch,
   type ConsumedMessage,
   type Consumer,
   OrderedProducer,
@@ -82,16 +81,6 @@ export class Scene {
     const consumer = this.consumer(await this.#newSubscription());
     return this.#delivered(
       consumer[Symbol.asyncIterator]()
-        .next()
-        .then(({ value }) => value),
-    );
-  }
-
-  async batch(): Promise<ConsumedBatch> {
-    const consumer = this.consumer(await this.#newSubscription());
-    return this.#delivered(
-      consumer
-        .batches()
         .next()
         .then(({ value }) => value),
     );

@@ -1,4 +1,5 @@
 /** A pause on three nodes, with consumers that have fetched messages ahead. */
+import { deliveriesOf } from '@seriatim/client/internal';
 import { describe, expect, it } from 'vitest';
 import { NAMES, withWorkScene } from './simulated-worker.ts';
 
@@ -63,7 +64,7 @@ it('a batch does not acknowledge the messages that a pause has recalled', () =>
     const { subscriptions, groups } = cluster.admin;
     await send(['a1']);
     const consumer = cluster.consumer(NAMES);
-    const batches = consumer.batches();
+    const batches = deliveriesOf(consumer);
     const first = await batches.next();
     await cluster.producer().send(topic, [
       { group: 'a', value: 'a2' },

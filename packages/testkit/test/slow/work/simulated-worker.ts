@@ -86,8 +86,10 @@ export class SimulatedWorker {
       clock.soon(() => this.onHeartbeat());
     }
     for (const decoded of response.tasks as readonly protocol.DecodedTask[]) {
-      const values = decoded.messageStarts.map((start, at) =>
-        protocol.decodeMessage(decoded.bytes, start, decoded.messageEnds[at] ?? 0).value.toString(),
+      const values = ([decoded, ...(decoded.parts ?? [])] as protocol.DecodedTask[]).flatMap((part) =>
+        part.messageStarts.map((start, at) =>
+          protocol.decodeMessage(part.bytes, start, part.messageEnds[at] ?? 0).value.toString(),
+        ),
       );
       const task = { ...decoded, values };
       this.tasks.push(task);
