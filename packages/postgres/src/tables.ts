@@ -1,7 +1,6 @@
-/** Names tables, and creates them. */
+/** Names tables, and finds their schema. */
 import { Buffer } from 'node:buffer';
 import { argumentChecks as checks } from '@seriatim/client/internal';
-import { type Queryable, queryJson } from './database.ts';
 
 /** Where a table is. Names are quoted, so their case counts, and a dot is part of the name. */
 export interface TableOptions {
@@ -12,8 +11,9 @@ export interface TableOptions {
    */
   readonly table?: string | undefined;
   /**
-   * A schema that exists.
-   * @defaultValue the connection's `search_path` decides; an outbox keeps what it finds first
+   * A schema that exists. A table in `seriatim_public` counts as one in `public`.
+   * @defaultValue the connection's `search_path` decides, but new tables go to `seriatim_public` in
+   * place of `public`; an outbox keeps what it finds first
    */
   readonly schema?: string | undefined;
 }
@@ -38,23 +38,48 @@ export const TABLE_CHECKS: checks.Checks<TableOptions> = {
   schema: checks.optional(nameOf(NAME_BYTES_MAX)),
 };
 
-export const quotedName = (schema: string | undefined, name: string): string =>
-  (schema === undefined ? [name] : [schema, name]).map((part) => `"${part.replaceAll('"', '""')}"`).join('.');
+/** Counts as a part of `public`, but schema tools leave it alone. */
+export const OWN_SCHEMA = 'seriatim_public';
 
-/** The schema in which `database` finds the table with this quoted name. */
-export const schemaOf = (database: Queryable, table: string): Promise<string> =>
-  queryJson(
-    database,
-    `select to_json(n.nspname)::text as result from pg_catalog.pg_class c
-     join pg_catalog.pg_namespace n on n.oid = c.relnamespace where c.oid = $1::text::regclass`,
-    [table],
+/** ORMs take `$` and `?` for parameters, even between quotes. So both are written as escapes. */
+const ESCAPED = /[$?\\]/g;
+
+const escaped = (text: string, prefix: string): string =>
+  text.replace(ESCAPED, (character) =>
+    character === '\\' ? '\\\\' : `\\${prefix}${character.charCodeAt(0).toString(16)}`,
   );
 
-/** A string constant. Dollar quotes depend on no setting of the server. */
-export function quotedText(text: string): string {
-  let tag = '$text';
-  while (text.includes(tag)) tag += '_';
-  return `${tag}$${text}${tag}$`;
+const partsOf = (schema: string | undefined, name: string): string[] =>
+  (schema === undefined ? [name] : [schema, name]).map((part) => `"${part.replaceAll('"', '""')}"`);
+
+/** A name for people, and for `regclass`. */
+export const plainName = (schema: string | undefined, name: string): string =>
+  partsOf(schema, name).join('.');
+
+/** A name for a statement. */
+export const quotedName = (schema: string | undefined, name: string): string =>
+  partsOf(schema, name)
+    .map((part) => (part.search(ESCAPED) < 0 ? part : `U&${escaped(part, '00')}`))
+    .join('.');
+
+/** A string constant. It depends on no setting of the server. */
+export const quotedText = (text: string): string =>
+  `${text.search(ESCAPED) < 0 ? '' : 'E'}'${escaped(text, 'x').replaceAll("'", "''")}'`;
+
+/** Whether the option `schema` leaves no doubt, so that no statement has to find the table. */
+export const isExact = (schema: string | undefined): schema is string =>
+  schema !== undefined && schema !== 'public';
+
+/** An expression for the schema in which a connection finds `table`. It is null if there is none. */
+export function schemaSql(schema: string | undefined, table: string): string {
+  if (isExact(schema)) return `${quotedText(schema)}::text`;
+  const path = schema === undefined ? 'current_schemas(false)::text[]' : "array['public']";
+  // The subquery forces one look-up for each schema, because each tenant might have such a table.
+  return `(select candidate from unnest(${path}) with ordinality as path (entry, place),
+      unnest(array[entry, case entry when 'public' then '${OWN_SCHEMA}' end]) as candidate
+    where (select true from pg_catalog.pg_class
+      where relname = ${quotedText(table)} and relnamespace = to_regnamespace(quote_ident(candidate)))
+    order by place, candidate <> entry limit 1)`;
 }
 
 /**

@@ -20,7 +20,8 @@ const DELETE_LOCK = '0, 1';
 const DELETE_TRIGGER = `
   create function wait_for_test() returns trigger language plpgsql as $$
     begin perform pg_advisory_xact_lock_shared(${DELETE_LOCK}); return old; end $$;
-  create trigger wait_for_test before delete on seriatim_outbox for each row execute function wait_for_test();`;
+  create trigger wait_for_test before delete on seriatim_public.seriatim_outbox
+    for each row execute function wait_for_test();`;
 
 type Role = 'relay' | 'worker';
 
@@ -168,7 +169,7 @@ export class Application {
   }
 
   sent(): Promise<void> {
-    return this.countDown('rows in the outbox', () => this.rowsIn('seriatim_outbox'));
+    return this.countDown('rows in the outbox', () => this.rowsIn('seriatim_public.seriatim_outbox'));
   }
 
   async drained(): Promise<void> {

@@ -10,7 +10,7 @@ it('doubles nothing if the relay dies between send and delete, for longer than i
     await application.start('relay');
     await application.killBeforeDelete(() => application.book('ann', 1, 2));
     expect((await application.books()).topic).toEqual({ ann: [1, 2] });
-    expect(await application.rowsIn('seriatim_outbox')).toBe(2);
+    expect(await application.rowsIn('seriatim_public.seriatim_outbox')).toBe(2);
 
     // The window is over when the group forgets an id that is younger than the relay's send.
     const producer = nodes.cluster.producer();

@@ -48,13 +48,13 @@ async function soak(
     });
     await Promise.all([loading, fault({ application, nodes, startLoad })]);
     faults[name] = (faults[name] ?? 0) + 1;
-    const waiting = await application.rowsIn('seriatim_outbox');
+    const waiting = await application.rowsIn('seriatim_public.seriatim_outbox');
     const projected = await application.rowsIn('projected_bookings');
     report(`${firstOf(round + 1)} transactions, ${waiting} rows wait, ${projected} projected: ${name}`);
     // The next fault should meet a relay that sends while transactions commit.
     await application.countDown(
       'rows to a takeover',
-      async () => (await application.rowsIn('seriatim_outbox')) - waiting / 2,
+      async () => (await application.rowsIn('seriatim_public.seriatim_outbox')) - waiting / 2,
     );
   }
   await application.drained();

@@ -1,8 +1,10 @@
+import { creation } from '../sql/creation.ts';
+import { functionPart, type Part, regclassOf, type Table, tableParts } from '../sql/parts.ts';
 import { readStatement } from '../sql/read-statement.ts';
 import { storedStatement } from '../sql/stored-statement.ts';
 import { type TableNames, tableNames } from '../sql/table-names.ts';
 import { markStatement, settleStatement } from '../sql/write-statements.ts';
-import { creation, quotedName, quotedText, type TableOptions } from '../tables.ts';
+import { OWN_SCHEMA, plainName, quotedName, quotedText } from '../tables.ts';
 
 /** An outbox's tables, the calls of its functions, and the statement that creates them. */
 export interface OutboxTables extends TableNames {
@@ -11,65 +13,99 @@ export interface OutboxTables extends TableNames {
 }
 
 /** All of this is stored data: later releases must work with it as it is. */
-export function outboxTables({ schema, table = 'seriatim_outbox' }: TableOptions): OutboxTables {
-  const { messages, groups, relay } = tableNames(schema, table);
+export function outboxTables(schema: string | undefined, table: string): OutboxTables {
   const local = tableNames(undefined, table);
   const read = storedStatement(schema, `${table}_read`, 3, readStatement(local));
   const mark = storedStatement(schema, `${table}_mark`, 4, markStatement(local));
   const settle = storedStatement(schema, `${table}_settle`, 4, settleStatement(local));
-  const number = quotedName(schema, `${table}_number`);
-  const definitions = `
-      create table ${messages} (
-        topic text collate "C" not null,
-        message_group bytea not null,
-        number bigint generated always as identity,
-        id uuid not null default gen_random_uuid(),
-        added_at timestamptz not null default clock_timestamp(),
-        bytes integer not null,
-        key bytea not null,
-        value bytea not null,
-        headers json not null,
-        producer_timestamp numeric not null,
-        primary key (topic, message_group, number)
-      ) with (autovacuum_vacuum_scale_factor = 0.01, autovacuum_vacuum_threshold = 1000);
-      create table ${groups} (
-        topic text collate "C" not null,
-        message_group bytea not null,
-        mark json,
-        marked_at timestamptz,
-        failure json,
-        retry_at timestamptz,
-        primary key (topic, message_group)
-      );
-      create table ${relay} (
-        sole boolean primary key default true check (sole),
-        holder text not null,
-        term bigint not null,
-        expires_at timestamptz not null,
-        offered boolean not null default false
-      );
-      -- Numbers each row again during COMMIT, so that the numbers follow the order of commits.
-      -- A sequential scan would make serializable transactions conflict.
-      create or replace function ${number}() returns trigger
-      language plpgsql set enable_seqscan = off as ${quotedText(`
+  return {
+    ...tableNames(schema, table),
+    calls: { read: read.call, mark: mark.call, settle: settle.call },
+    sql: creation(schema, table, [
+      ...tablesOf(table).flatMap(tableParts),
+      ...numbering(schema, table),
+      read.part,
+      mark.part,
+      settle.part,
+    ]),
+  };
+}
+
+const GROUP: Table['columns'] = {
+  topic: { type: 'text', isOrdinal: true },
+  message_group: { type: 'bytea' },
+};
+
+const tablesOf = (table: string): Table[] => [
+  {
+    name: table,
+    columns: {
+      ...GROUP,
+      number: { type: 'bigint', isIdentity: true },
+      id: { type: 'uuid', default: 'gen_random_uuid()' },
+      added_at: { type: 'timestamptz', default: 'clock_timestamp()' },
+      bytes: { type: 'integer' },
+      key: { type: 'bytea' },
+      value: { type: 'bytea' },
+      headers: { type: 'json' },
+      producer_timestamp: { type: 'numeric' },
+    },
+    primaryKey: ['topic', 'message_group', 'number'],
+    storage: 'autovacuum_vacuum_scale_factor = 0.01, autovacuum_vacuum_threshold = 1000',
+  },
+  {
+    name: `${table}_groups`,
+    columns: {
+      ...GROUP,
+      mark: { type: 'json', isOptional: true },
+      marked_at: { type: 'timestamptz', isOptional: true },
+      failure: { type: 'json', isOptional: true },
+      retry_at: { type: 'timestamptz', isOptional: true },
+    },
+    primaryKey: ['topic', 'message_group'],
+  },
+  {
+    name: `${table}_relay`,
+    columns: {
+      sole: { type: 'boolean', default: 'true' },
+      holder: { type: 'text' },
+      term: { type: 'bigint' },
+      expires_at: { type: 'timestamptz' },
+      offered: { type: 'boolean', default: 'false' },
+    },
+    primaryKey: ['sole'],
+    check: 'sole',
+  },
+];
+
+/** Numbers each row again during COMMIT, so that the numbers follow the order of commits. */
+function numbering(schema: string | undefined, table: string): Part[] {
+  const [name, messages] = [`${table}_number`, quotedName(undefined, table)];
+  const renumber = (home: string | undefined): string =>
+    `update ${quotedName(home, table)} m set number = default where m.ctid = new.ctid;`;
+  const body = `
       begin
-        -- The server keeps the first statement's plan. The second works under any search_path.
-        if tg_relid = to_regclass(${quotedText(messages)}) then
-          update ${messages} m set number = default where m.ctid = new.ctid;
+        -- The server keeps the plans of the first two statements. The third works under any search_path.
+        if tg_table_schema = '${OWN_SCHEMA}' and tg_table_name = ${quotedText(table)} then
+          ${renumber(OWN_SCHEMA)}
+        elsif tg_relid = to_regclass(${quotedText(plainName(schema, table))}) then
+          ${renumber(schema)}
         else
           execute format('update %s set number = default where ctid = $1', tg_relid::regclass)
             using new.ctid;
         end if;
         return null;
-      end `)};
+      end `;
+  const trigger = `select from pg_trigger where tgrelid = ${regclassOf(table)} and tgname = 'seriatim_number'`;
+  return [
+    // A sequential scan would make serializable transactions conflict.
+    functionPart(name, [], 'returns trigger language plpgsql set enable_seqscan = off', body),
+    {
+      name: `the trigger of ${plainName(undefined, table)}`,
+      isPresent: `exists (${trigger} and tginitdeferred and tgenabled in ('O', 'A'))`,
+      addition: `if exists (${trigger}) then drop trigger seriatim_number on ${messages}; end if;
       create constraint trigger seriatim_number after insert on ${messages}
-        deferrable initially deferred for each row execute function ${number}();
-      ${read.definition}${mark.definition}${settle.definition}`;
-  return {
-    messages,
-    groups,
-    relay,
-    calls: { read: read.call, mark: mark.call, settle: settle.call },
-    sql: creation(messages, 'message_group, number, added_at', definitions),
-  };
+        deferrable initially deferred for each row execute function ${quotedName(undefined, name)}();`,
+    },
+  ];
 }

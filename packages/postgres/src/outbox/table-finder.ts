@@ -1,16 +1,13 @@
 import { argumentChecks as checks } from '@seriatim/client/internal';
 import { type Queryable, queryJson } from '../database.ts';
-import { schemaOf, type TableOptions } from '../tables.ts';
+import { create } from '../sql/creation.ts';
+import { isExact, plainName, schemaSql, type TableOptions } from '../tables.ts';
 import { type OutboxTables, outboxTables } from './outbox-tables.ts';
 
-/** Gives null if other connections might find another table. A role changes `$user` in the path. */
-const CERTAIN_SCHEMA = `select case
-    when current_user = session_user
-      and (select setting = reset_val from pg_catalog.pg_settings where name = 'search_path')
-      or not exists (select from pg_catalog.pg_class o where o.relname = c.relname and o.oid <> c.oid)
-    then to_json(n.nspname)::text end as result
-  from pg_catalog.pg_class c join pg_catalog.pg_namespace n on n.oid = c.relnamespace
-  where c.oid = $1::text::regclass`;
+/** False if other connections might find another table `$2`. A role changes `$user` in the path. */
+const IS_CERTAIN = `current_user = session_user
+    and (select setting = reset_val from pg_catalog.pg_settings where name = 'search_path')
+  or (select count(*) = 1 from pg_catalog.pg_class where relname = $2::text::name)`;
 
 /** Finds an outbox's schema once, so that no `search_path` can separate `add` from the relay. */
 export class TableFinder {
@@ -18,34 +15,47 @@ export class TableFinder {
   readonly named: OutboxTables;
   /** The tables with their schema. */
   found: OutboxTables | undefined;
-  readonly #table: string | undefined;
+  readonly #schema: string | undefined;
+  readonly #table: string;
 
-  constructor(options: TableOptions) {
-    this.named = outboxTables(options);
-    this.found = options.schema === undefined ? undefined : this.named;
-    this.#table = options.table;
+  constructor({ schema, table = 'seriatim_outbox' }: TableOptions) {
+    this.named = outboxTables(schema, table);
+    this.found = isExact(schema) ? this.named : undefined;
+    this.#schema = schema;
+    this.#table = table;
   }
 
   async ensure(database: Queryable): Promise<void> {
-    const { sql, messages } = this.found ?? this.named;
-    await database.query(sql, []);
-    this.#keep(await schemaOf(database, messages));
+    await create(database, (this.found ?? this.named).sql);
+    if (this.found === undefined) this.#keep((await this.#lookUp(database)).schema);
   }
 
   /** A transaction must ask on its own connection, because the pool might have no free one. */
   async find(connection: Queryable): Promise<OutboxTables> {
     if (this.found !== undefined) return this.found;
-    const { messages } = this.named;
-    const schema = await queryJson<string | null>(connection, CERTAIN_SCHEMA, [messages]);
-    if (schema !== null) return this.#keep(schema);
+    const { schema, isCertain } = await this.#lookUp(connection);
+    if (isCertain || this.#schema !== undefined) return this.#keep(schema);
     throw checks.invalidArgument(
       'schema',
-      `several schemas have a table ${messages}, and this connection has changed its search_path or role; give outbox() the option schema, or call ensure() first`,
+      `several schemas have a table ${plainName(undefined, this.#table)}, and this connection has changed its search_path or role; give outbox() the option schema, or call ensure() first`,
+    );
+  }
+
+  /** Without a table, the cast gives the server's usual error. */
+  #lookUp(connection: Queryable): Promise<{ schema: string; isCertain: boolean }> {
+    return queryJson(
+      connection,
+      `select json_build_object(
+         'schema', coalesce(${schemaSql(this.#schema, this.#table)}, (
+           select nspname::text from pg_catalog.pg_class c
+           join pg_catalog.pg_namespace n on n.oid = relnamespace where c.oid = (select $1::text::regclass))),
+         'isCertain', ${IS_CERTAIN})::text as result`,
+      [plainName(this.#schema, this.#table), this.#table],
     );
   }
 
   #keep(schema: string): OutboxTables {
-    this.found ??= outboxTables({ schema, table: this.#table });
+    this.found ??= outboxTables(schema, this.#table);
     return this.found;
   }
 }

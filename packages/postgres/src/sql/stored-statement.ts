@@ -1,8 +1,8 @@
 import { quotedName, quotedText } from '../tables.ts';
+import { functionPart, type Part } from './parts.ts';
 
 export interface StoredStatement {
-  /** Creates the function. */
-  readonly definition: string;
+  readonly part: Part;
   /** An expression with the statement's parameters and result. It works only with a schema. */
   readonly call: string;
 }
@@ -29,10 +29,13 @@ export function storedStatement(
         return seriatim_result;
       end `;
   return {
-    definition: `
-      create or replace function ${quotedName(schema, name)}(${'text, '.repeat(parameterCount)}seriatim_schema text)
-      returns text language plpgsql set search_path = '' set plan_cache_mode = force_generic_plan
-      set enable_seqscan = off set enable_bitmapscan = off set jit = off as ${quotedText(body)};`,
+    part: functionPart(
+      name,
+      [...Array<string>(parameterCount).fill('text'), 'seriatim_schema text'],
+      `returns text language plpgsql set search_path = '' set plan_cache_mode = force_generic_plan
+        set enable_seqscan = off set enable_bitmapscan = off set jit = off`,
+      body,
+    ),
     call: `${quotedName(schema, name)}(${parameters.join(', ')}, ${quotedText(schema ?? '')})`,
   };
 }

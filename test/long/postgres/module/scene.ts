@@ -35,6 +35,21 @@ export async function newPool(config: pg.PoolConfig = {}): Promise<pg.Pool> {
   return pool;
 }
 
+/** An empty database with the usual `search_path`. It gives a pool for each role and path. */
+export async function newDatabase() {
+  const name = `test_${++schemas}`;
+  const creator = new pg.Pool({ connectionString: server.url });
+  await creator.query(`create database ${name}`).finally(() => creator.end());
+  const urlOf = (role: string): string =>
+    Object.assign(new URL(server.url), { username: role, pathname: name }).href;
+  const connect = (role = 'postgres', options = ''): pg.Pool => {
+    const pool = new pg.Pool({ connectionString: urlOf(role), options });
+    onTestFinished(() => pool.end());
+    return pool;
+  };
+  return { name, url: urlOf('postgres'), pool: connect(), connect };
+}
+
 /** A connection that has run `statement`. */
 export async function begin(pool: pg.Pool, statement = 'begin'): Promise<pg.PoolClient> {
   const connection = await pool.connect();
@@ -44,7 +59,10 @@ export async function begin(pool: pg.Pool, statement = 'begin'): Promise<pg.Pool
 }
 
 export async function newScene(config: pg.PoolConfig = {}) {
-  const pool = await newPool(config);
+  return sceneOn(await newPool(config));
+}
+
+export async function sceneOn(pool: pg.Pool) {
   const broker = await TestBroker.start();
   onTestFinished(() => broker.close());
   await broker.cluster.admin.topics.create({ name: 'orders', partitions: 2 });
