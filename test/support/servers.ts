@@ -3,6 +3,7 @@ import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
   chownSync,
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -24,6 +25,7 @@ export const NOBODY = { uid: 65_534, gid: 65_534 };
 /** A server that runs. */
 export interface Server {
   readonly url: string;
+  readonly directory: string;
   /** Ends the server, and removes its files. */
   stop(): Promise<void>;
   /** Kills the server and these processes of it with SIGKILL, and starts it again on its files. */
@@ -37,11 +39,15 @@ export function findPostgres(): string {
   return findProgram('postgres', debian);
 }
 
-/** By default, the server does not flush its files. */
+/**
+ * By default, the server does not flush its files. With `primary`, it is a standby of that server,
+ * which must be idle while its files are copied.
+ */
 export function startPostgres(
   settings: Readonly<Record<string, string>> = { fsync: 'off' },
+  primary?: Server,
 ): Promise<Server> {
-  return start('ready to accept connections', 'SIGQUIT', (directory, port) => {
+  return start(`ready to accept ${primary ? 'read-only ' : ''}connections`, 'SIGQUIT', (directory, port) => {
     const path = findPostgres();
     const data = join(directory, 'data');
     const isNew = !existsSync(data);
@@ -50,7 +56,8 @@ export function startPostgres(
     if (isRoot) chownSync(data, NOBODY.uid, NOBODY.gid);
     const options = { cwd: data, env: { ...process.env, LC_ALL: 'C' }, ...(isRoot ? NOBODY : {}) };
     const setup = ['-D', data, '-U', 'postgres', '-A', 'trust', '-E', 'UTF8', '--no-sync'];
-    if (isNew) execFileSync(join(dirname(path), 'initdb'), setup, { ...options, stdio: 'pipe' });
+    if (isNew && primary) copyAsStandby(primary, data);
+    else if (isNew) execFileSync(join(dirname(path), 'initdb'), setup, { ...options, stdio: 'pipe' });
     const flags = Object.entries(settings).map(([name, value]) => `--${name}=${value}`);
     const program = new Program(
       path,
@@ -59,6 +66,17 @@ export function startPostgres(
     );
     return { program, url: `postgres://postgres@127.0.0.1:${port}/postgres` };
   });
+}
+
+function copyAsStandby(primary: Server, data: string): void {
+  cpSync(join(primary.directory, 'data'), data, { recursive: true });
+  rmSync(join(data, 'postmaster.pid'));
+  writeFileSync(join(data, 'standby.signal'), '');
+  writeFileSync(join(data, 'postgresql.auto.conf'), `primary_conninfo = '${primary.url}'\n`);
+  chmodSync(data, 0o700);
+  if (process.getuid?.() !== 0) return;
+  for (const name of readdirSync(data, { recursive: true, encoding: 'utf8' }))
+    chownSync(join(data, name), NOBODY.uid, NOBODY.gid);
 }
 
 export function startRedis(): Promise<Server> {
@@ -115,7 +133,7 @@ async function start(
       whileDown?.(directory);
       await run();
     };
-    return { url: await run(), stop, crash };
+    return { url: await run(), directory, stop, crash };
   } catch (error) {
     await stop();
     throw error;

@@ -8,6 +8,7 @@ export type { OpenStep } from './consumer/steps/open-step.ts';
 export { StepChain } from './consumer/steps/step-chain.ts';
 export * as argumentChecks from './contracts/arguments.ts';
 export { toSeriatimError, UnreachableError } from './contracts/error.ts';
+export { untimed } from './contracts/handler-waits.ts';
 export { groupProblem, type MessageInput, readMessages } from './contracts/message-input.ts';
 export type {
   BrokerConnection,

@@ -26,7 +26,10 @@ export async function queryJson<Result>(
   text: string,
   values: string[] = [],
 ): Promise<Result> {
-  const answer = await database.query(text, values);
+  return jsonOf(await database.query(text, values));
+}
+
+export function jsonOf<Result>(answer: unknown): Result {
   const rows = Array.isArray(answer)
     ? answer
     : (answer as { rows?: { result?: unknown }[] } | undefined)?.rows;

@@ -10,6 +10,7 @@
  */
 
 export type { Queryable } from './database.ts';
+export type { Isolation } from './inbox/handler-transaction.ts';
 export { type Inbox, type InboxOptions, inbox } from './inbox/inbox.ts';
 export { type Outbox, outbox } from './outbox/outbox.ts';
 export type { OutboxStatus, StoppedGroup } from './outbox/stopped-groups.ts';

@@ -1,4 +1,5 @@
 import { SeriatimError } from '../contracts/error.ts';
+import { hasWaited } from '../contracts/handler-waits.ts';
 import type { CheckedRunOptions } from './consumer-config.ts';
 import type { SlowEvent } from './consumer-events.ts';
 import type { Task } from './task.ts';
@@ -10,6 +11,8 @@ export interface RunningHandler {
   readonly task: Task;
   /** Monotonic milliseconds. */
   readonly since: number;
+  /** The time limit counts from here. */
+  timedSince: number;
   /** Ends the wait for the handler. It must call {@link HandlerWatch.end}. */
   readonly fail: (error: unknown) => void;
   /** Its place in the watch; -1 after its end. */
@@ -32,7 +35,7 @@ export class HandlerWatch {
   }
 
   begin(task: Task, since: number, fail: RunningHandler['fail']): RunningHandler {
-    const running = { task, since, fail, place: this.#running.length, warned: false };
+    const running = { task, since, timedSince: since, fail, place: this.#running.length, warned: false };
     this.#running.push(running);
     return running;
   }
@@ -51,7 +54,8 @@ export class HandlerWatch {
   look(now: number): void {
     for (const running of [...this.#running]) {
       const milliseconds = Math.round(now - running.since);
-      if (this.#limit > 0 && milliseconds >= this.#limit) {
+      if (this.#limit > 0 && hasWaited(running.task[0].signal)) running.timedSince = now;
+      if (this.#limit > 0 && Math.round(now - running.timedSince) >= this.#limit) {
         const text = `the handler did not end within ${this.#limit} ms`;
         const error = new SeriatimError('DEADLINE', text, { outcome: 'unknown' });
         for (const message of running.task) message.interrupt(error);

@@ -1,13 +1,17 @@
-import type { EventEmitter } from 'node:events';
 import { Postpone } from '@seriatim/client';
-import { argumentChecks as checks, reasonOf } from '@seriatim/client/internal';
-import { type Queryable, queryJson, TRANSACTION_ID } from '../database.ts';
+import { argumentChecks as checks, reasonOf, untimed } from '@seriatim/client/internal';
+import { jsonOf, type Queryable, queryJson, TRANSACTION_ID } from '../database.ts';
+import { TRANSACTION_KEY } from '../sessions/activity.ts';
+import type { Borrower } from '../sessions/check-out.ts';
+import { ATTEMPTS_MAX, isConflict, pauseAfter, withCode } from '../sessions/conflicts.ts';
+import type { Pool } from '../sessions/pg.ts';
+import { Session } from '../sessions/session.ts';
+import { Watchdog } from '../sessions/watchdog.ts';
+import { throttledWarning } from '../warnings.ts';
 
-/** What the inbox uses of a pool of `pg`. */
-export interface Pool {
-  connect(): Promise<Queryable & EventEmitter & { release(destroy: boolean): void }>;
-}
+export type { Pool };
 
+/** An isolation level of PostgreSQL. */
 export type Isolation = 'read committed' | 'repeatable read' | 'serializable';
 export const ISOLATION: checks.Check<Isolation> = checks.choice(
   'read committed',
@@ -15,7 +19,16 @@ export const ISOLATION: checks.Check<Isolation> = checks.choice(
   'serializable',
 );
 
+type Work = (transaction: Queryable, id: string) => Promise<unknown>;
+
+/** `outage` and `conflict` are no fault of the message. */
+type Outcome =
+  | { readonly type: 'committed'; readonly result: unknown }
+  | { readonly type: 'failure' | 'conflict' | 'outage'; readonly error: unknown };
+
 const OUTAGE_PAUSE = '1s';
+/** A handler that has failed may leave a statement behind. It has this long to end by itself. */
+const LAST_STATEMENT_MILLISECONDS = 100;
 /** Frees the locks of a paused or vanished worker, unless the server has a limit of its own. */
 const LIMIT_IDLE_TIME = `case when current_setting('idle_in_transaction_session_timeout') = '0'
   then set_config('idle_in_transaction_session_timeout', '60s', true) end`;
@@ -24,7 +37,7 @@ const NO_SUCH_CURSOR = '34000';
 const NO_SUCH_SETTING = '42704';
 const READ_ONLY = '25006';
 /** `idle_in_transaction_session_timeout` and `transaction_timeout` end a slow handler's session. */
-const TOO_SLOW: readonly unknown[] = ['25P03', '25P04'];
+const TOO_SLOW = ['25P03', '25P04'];
 
 const LEAVE_THE_END = 'leave COMMIT and ROLLBACK to the inbox';
 /**
@@ -32,79 +45,111 @@ const LEAVE_THE_END = 'leave COMMIT and ROLLBACK to the inbox';
  * the inbox's row with half of its work. The server's error quotes the text.
  */
 const GUARD = `declare seriatim_guard cursor with hold for select current_setting('${LEAVE_THE_END}')`;
+const IDENTIFY = `select json_build_array(${TRANSACTION_ID}, ${TRANSACTION_KEY})::text as result, ${LIMIT_IDLE_TIME}`;
 const COMMIT = 'close seriatim_guard; commit';
 
-/** Resolves only if the transaction of `work` has committed. An outage gives a Postpone. */
+const onSilence = throttledWarning('SERIATIM_INBOX', 'a handler waits for PostgreSQL');
+
+/**
+ * Resolves only if the transaction of `work` has committed. After a conflict, it calls `work` again.
+ * An outage gives a Postpone, whose `cause` goes to `onOutage`; so do too many conflicts.
+ */
 export async function inHandlerTransaction(
   pool: Pool,
   signal: AbortSignal,
   onOutage: (error: unknown) => void,
-  work: (transaction: Queryable, id: string) => Promise<unknown>,
+  work: Work,
   isolation?: Isolation,
 ): Promise<unknown> {
-  const outage = (cause: unknown): Postpone => {
-    onOutage(cause);
-    return new Postpone(OUTAGE_PAUSE, `can't write to PostgreSQL: ${reasonOf(cause)}`, { cause });
-  };
-  const connection = await pool.connect().catch((error) => Promise.reject(outage(error)));
-  let state: 'open' | 'ending' | 'released' = 'open';
-  let connectionError: unknown;
-  const onError = (error: unknown): void => {
-    connectionError ??= error;
-  };
-  const release = (destroys: boolean): void => {
-    if (state !== 'released') connection.release(destroys);
-    state = 'released';
-  };
-  // The next attempt waits for this transaction's locks, even if the handler hangs.
-  const destroy = (): void => release(true);
-  connection.on('error', onError);
-  signal.addEventListener('abort', destroy);
-  try {
-    signal.throwIfAborted();
-    await connection.query(`begin${isolation ? ` isolation level ${isolation}` : ''}; ${GUARD}`, []);
-    const id = await queryJson<string>(
-      connection,
-      `select to_json(${TRANSACTION_ID})::text as result, ${LIMIT_IDLE_TIME}`,
-    );
-    const result = await work(
-      guarded(connection, () => state === 'open'),
-      id,
-    ).finally(() => {
-      if (state === 'open') state = 'ending';
-    });
-    await commit(connection);
-    return result;
-  } catch (error) {
-    const isUsable = await rollBack(connection, error).catch(() => false);
-    // After a fail-over, only a new connection reaches the new primary.
-    if (!isUsable) destroy();
-    if (Object(error).code === NO_SUCH_SETTING && reasonOf(error).includes(LEAVE_THE_END))
-      throw new Error(`the handler has tried to commit, so its transaction rolls back; ${LEAVE_THE_END}`);
-    if (isUsable || signal.aborted) throw error;
-    const errors: unknown[] = [connectionError, error, Object(error).cause];
-    throw errors.find((one) => TOO_SLOW.includes(Object(one).code)) ?? outage(error);
-  } finally {
-    signal.removeEventListener('abort', destroy);
-    release(false);
-    connection.off('error', onError);
+  const borrower = { pool, signal, onSilence, watchdog: Watchdog.of(pool) };
+  for (let attempts = 1; ; attempts++) {
+    const outcome = await attempt(borrower, isolation, work);
+    if (outcome.type === 'committed') return outcome.result;
+    const { type, error } = outcome;
+    if (type === 'failure' || signal.aborted) throw error;
+    if (type === 'outage' || attempts === ATTEMPTS_MAX) {
+      onOutage(error);
+      throw new Postpone(OUTAGE_PAUSE, `can't write to PostgreSQL: ${reasonOf(error)}`, { cause: error });
+    }
+    await untimed(signal, pauseAfter(attempts));
   }
 }
 
-/** A query behind ROLLBACK or COMMIT would commit by itself, or with another message. */
-function guarded(connection: Queryable, isOpen: () => boolean): Queryable {
-  return {
-    query: (...given) =>
-      isOpen()
-        ? connection.query(...given)
-        : Promise.reject(new Error("the handler's transaction has ended; await each query in the handler")),
-  };
+async function attempt(
+  borrower: Borrower & { readonly signal: AbortSignal },
+  isolation: Isolation | undefined,
+  work: Work,
+): Promise<Outcome> {
+  const { signal } = borrower;
+  let session: Session;
+  try {
+    session = await untimed(signal, Session.open(borrower));
+  } catch (error) {
+    return { type: 'outage', error };
+  }
+  // The next attempt waits for this transaction's locks, even if the handler hangs.
+  const close = (): void => void session.close();
+  signal.addEventListener('abort', close);
+  const transaction = new GuardedTransaction(session, signal);
+  try {
+    signal.throwIfAborted();
+    const id = await untimed(signal, begin(session, isolation));
+    const result = await work(transaction.queryable, id).finally(() => transaction.end());
+    await commit(session);
+    return { type: 'committed', result };
+  } catch (error) {
+    if (session.transaction !== undefined) return await recover(session, error, transaction.conflict, signal);
+    close();
+    return { type: 'outage', error };
+  } finally {
+    signal.removeEventListener('abort', close);
+    session.release();
+  }
+}
+
+/** Gives the transaction's id. It takes one round trip. */
+async function begin(session: Session, isolation: Isolation | undefined): Promise<string> {
+  const level = isolation === undefined ? '' : ` isolation level ${isolation}`;
+  const answers = await session.query(`begin${level}; ${GUARD}; ${IDENTIFY}`, []);
+  const [id, key] = jsonOf<[string, string]>((answers as unknown[]).at(-1));
+  session.transaction = key;
+  return id;
+}
+
+/** What the handler sees of a session. */
+class GuardedTransaction {
+  /** The conflict that has broken the transaction, even if the handler hides it. */
+  conflict: unknown;
+  readonly queryable: Queryable;
+  #hasEnded = false;
+
+  constructor(session: Session, signal: AbortSignal) {
+    const note = (error?: unknown): void => {
+      if (Object(error).code !== IN_FAILED_TRANSACTION) this.conflict = isConflict(error) ? error : undefined;
+    };
+    this.queryable = {
+      query: (...given) => {
+        // A query behind ROLLBACK or COMMIT would commit by itself, or with another message.
+        if (this.#hasEnded || signal.aborted)
+          return Promise.reject(
+            new Error("the handler's transaction has ended; await each query in the handler"),
+          );
+        const answer = session.pass(...given);
+        if (typeof answer?.then === 'function') answer.then(undefined, note);
+        return answer;
+      },
+    };
+  }
+
+  end(): void {
+    this.#hasEnded = true;
+  }
 }
 
 /** COMMIT alone reports no error if it rolls back, or if there is no transaction. CLOSE does. */
-async function commit(connection: Queryable): Promise<void> {
+async function commit(session: Session): Promise<void> {
   try {
-    await connection.query(COMMIT, []);
+    await session.query(COMMIT, []);
   } catch (error) {
     const { code } = Object(error);
     if (code === NO_SUCH_CURSOR) throw new Error(`the handler has ended its transaction; ${LEAVE_THE_END}`);
@@ -115,9 +160,41 @@ async function commit(connection: Queryable): Promise<void> {
   }
 }
 
-/** Returns false if the whole session is read-only, which is not the handler's fault. */
-async function rollBack(connection: Queryable, error: unknown): Promise<boolean> {
-  await connection.query('rollback', []);
-  if (Object(error).code !== READ_ONLY) return true;
-  return queryJson(connection, "select (current_setting('transaction_read_only') = 'off')::text as result");
+/** Ends a transaction that has failed, and finds out whose fault that is. */
+async function recover(
+  session: Session,
+  error: unknown,
+  conflict: unknown,
+  signal: AbortSignal,
+): Promise<Outcome> {
+  if (signal.aborted) return { type: 'failure', error };
+  if (!(await isSound(session, error))) {
+    const tooSlow = withCode(session.outage, TOO_SLOW) ?? withCode(error, TOO_SLOW);
+    return tooSlow === undefined ? { type: 'outage', error } : { type: 'failure', error: tooSlow };
+  }
+  if (isConflict(error)) return { type: 'conflict', error };
+  if (conflict !== undefined) return { type: 'conflict', error: conflict };
+  if (!reasonOf(withCode(error, [NO_SUCH_SETTING]) ?? '').includes(LEAVE_THE_END))
+    return { type: 'failure', error };
+  const text = `the handler has tried to commit, so its transaction rolls back; ${LEAVE_THE_END}`;
+  return { type: 'failure', error: new Error(text) };
+}
+
+/** Rolls back. Returns false if the connection is lost, or if the whole session is read-only. */
+async function isSound(session: Session, error: unknown): Promise<boolean> {
+  // ROLLBACK would wait behind a statement that the handler or `query_timeout` has left running.
+  if (session.outage === undefined && !(await session.restsWithin(LAST_STATEMENT_MILLISECONDS))) {
+    await session.close();
+    return session.outage === undefined;
+  }
+  const isWritable = await rollBack(session, error).catch(() => false);
+  // After a fail-over, only a new connection reaches the new primary.
+  if (!isWritable) void session.close();
+  return isWritable;
+}
+
+async function rollBack(session: Session, error: unknown): Promise<boolean> {
+  await session.query('rollback', []);
+  if (withCode(error, [READ_ONLY]) === undefined) return true;
+  return queryJson(session, "select (current_setting('transaction_read_only') = 'off')::text as result");
 }

@@ -14,7 +14,7 @@ import {
 } from '../database.ts';
 import { creation, quotedName, TABLE_CHECKS, type TableOptions } from '../tables.ts';
 import { throttledWarning } from '../warnings.ts';
-import { inHandlerTransaction, type Pool } from './handler-transaction.ts';
+import { ISOLATION, type Isolation, inHandlerTransaction, type Pool } from './handler-transaction.ts';
 import { type InboxMessage, inboxKeyOf } from './inbox-key.ts';
 import { Pruner } from './pruner.ts';
 
@@ -33,6 +33,11 @@ export interface InboxOptions extends TableOptions {
    * @defaultValue `7d`
    */
   readonly keep?: Duration | undefined;
+  /**
+   * The isolation level of the transactions of {@link Inbox.handler}.
+   * @defaultValue the connection's `default_transaction_isolation`
+   */
+  readonly isolation?: Isolation | undefined;
 }
 
 type PrimaryKey = readonly [subscription: string, messageId: string];
@@ -51,6 +56,7 @@ const OPTIONS = checks.fields<InboxOptions & { readonly keep?: number | undefine
     ),
   ),
   keep: checks.optional((value, field) => KEEP(checks.fromDuration(value, field), field)),
+  isolation: checks.optional(ISOLATION),
 });
 
 /** Gives access to an inbox, without a query. Throws INVALID_ARGUMENT. */
@@ -72,6 +78,7 @@ export class Inbox<Database extends Queryable = Queryable> {
   readonly #table: string;
   readonly #subscription: string | undefined;
   readonly #keepMilliseconds: number;
+  readonly #isolation: Isolation | undefined;
   readonly #pruner: Pruner;
 
   /** @hidden */
@@ -80,12 +87,14 @@ export class Inbox<Database extends Queryable = Queryable> {
     const {
       subscription,
       keep = 7 * DAY_MILLISECONDS,
+      isolation,
       schema,
       table = 'seriatim_inbox',
     } = OPTIONS(options, 'options');
     this.#table = quotedName(schema, table);
     this.#subscription = subscription;
     this.#keepMilliseconds = keep;
+    this.#isolation = isolation;
     this.#pruner = new Pruner(database, this.#table, keep);
     const definitions = `
       create table ${this.#table} (
@@ -136,6 +145,7 @@ export class Inbox<Database extends Queryable = Queryable> {
           throwIfError(result);
           return result;
         },
+        this.#isolation,
       );
     };
   }

@@ -1,4 +1,5 @@
 import { type Queryable, queryJson } from '../database.ts';
+import { statementsOf } from '../sessions/statements.ts';
 import { throttledWarning } from '../warnings.ts';
 
 const PRUNE_MILLISECONDS = 60_000;
@@ -15,9 +16,9 @@ export class Pruner {
   #dueAt = 0;
 
   constructor(database: Queryable, table: string, keepMilliseconds: number) {
-    this.#database = database;
     this.#pauseMilliseconds = Math.min(keepMilliseconds, PRUNE_MILLISECONDS);
     this.#warn = throttledWarning('SERIATIM_INBOX', `can't delete the expired rows of ${table}`);
+    this.#database = statementsOf(database, this.#warn);
     this.#statement = `with pruned as (
         delete from ${table} where ctid = any (array(
           select ctid from ${table} where expires_at < statement_timestamp()

@@ -7,6 +7,7 @@ import type { TableFinder } from '../outbox/table-finder.ts';
 import { throttledWarning } from '../warnings.ts';
 import { Lease } from './lease.ts';
 import { relayConnection } from './relay-connection.ts';
+import { RelayDatabase } from './relay-database.ts';
 import { RelayTerm } from './relay-term.ts';
 import { TermEnded } from './term-ended.ts';
 
@@ -33,7 +34,7 @@ const CLUSTER = checks.accepting<Cluster>(
  * Sends the messages of an outbox, and deletes them. One relay of a table works at a time. Another
  * one takes over when it closes, or 5 s after it has crashed or hung.
  *
- * It uses one connection of the pool at a time, and keeps no state in that session.
+ * It has one connection beside the pool, and keeps no state in that session.
  */
 export class OutboxRelay {
   readonly #closing = new AbortController();
@@ -73,9 +74,10 @@ export class OutboxRelay {
   ): Promise<void> {
     const holder = randomUUID();
     const closing = this.#closing.signal;
+    const connections = new RelayDatabase(pool, closing, report);
     for (let term = 1; !closing.aborted; term++) {
       try {
-        const database = relayConnection(pool);
+        const database = relayConnection(connections);
         const tables = await finder.find(database);
         const lease = await Lease.take(database, tables, holder, term);
         if (lease !== null) await new RelayTerm({ database, tables, cluster, lease, closing, report }).run();
@@ -84,5 +86,6 @@ export class OutboxRelay {
       }
       await setTimeout(STANDBY_MILLISECONDS, undefined, { signal: closing }).catch(() => {});
     }
+    await connections.close();
   }
 }

@@ -1,22 +1,19 @@
-import { SeriatimError } from '@seriatim/client';
+import type { SeriatimError } from '@seriatim/client';
 import { argumentChecks as checks } from '@seriatim/client/internal';
-import { isPool, type Queryable } from '../database.ts';
-
-/** A connection to a host that has vanished might never fail by itself. */
-const STATEMENT_MILLISECONDS_MAX = 30_000;
+import type { Queryable } from '../database.ts';
 
 export interface RelayConnection extends Queryable {
   /** The application might begin a transaction on it at any time. A pool rules that out. */
   readonly mayBeShared: boolean;
 }
 
-/** Runs one statement at a time, each with a time limit. After a failure, all further ones fail. */
-export function relayConnection(database: Queryable): RelayConnection {
+/** Runs one statement at a time. After a failure, all further ones fail. */
+export function relayConnection(database: RelayConnection): RelayConnection {
   let last: Promise<unknown> = Promise.resolve();
   return {
-    mayBeShared: !isPool(database),
+    mayBeShared: database.mayBeShared,
     query(text, values) {
-      last = last.then(() => inTime(database.query(text, values)));
+      last = last.then(() => database.query(text, values));
       return last;
     },
   };
@@ -25,16 +22,3 @@ export function relayConnection(database: Queryable): RelayConnection {
 /** The application shares the relay's connection, and might still roll back what the relay sees. */
 export const insideTransaction = (): SeriatimError =>
   checks.invalidArgument('database', 'it is inside a transaction; pass a pool to outbox()');
-
-function inTime(answer: PromiseLike<unknown>): Promise<unknown> {
-  return new Promise((resolve, reject) => {
-    const problem = `the database has not answered for ${STATEMENT_MILLISECONDS_MAX} ms`;
-    const timer = setTimeout(
-      () => reject(new SeriatimError('DEADLINE', problem, { outcome: 'unknown' })),
-      STATEMENT_MILLISECONDS_MAX,
-    );
-    Promise.resolve(answer)
-      .finally(() => clearTimeout(timer))
-      .then(resolve, reject);
-  });
-}
