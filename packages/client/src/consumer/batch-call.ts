@@ -3,7 +3,6 @@ import type { DeliveredMessage } from './delivery.ts';
 
 /** The messages of one call of a batch handler. They share a signal. */
 export class BatchCall {
-  /** Copies, so that a handler that was given up keeps its own signal. */
   readonly messages: DeliveredMessage[] = [];
   /** True if a lease was lost. The handler might have stopped early then, and still return. */
   isLost = false;
@@ -17,7 +16,7 @@ export class BatchCall {
     setMaxListeners(0, controller.signal);
     const lasts = this.#lasts;
     for (const given of messages) {
-      const message = given.again(controller, now);
+      const message = given.enter(controller, now);
       if (message === null) continue;
       this.messages.push(message);
       if (lasts.at(-1)?.lease === message.lease) lasts.pop();

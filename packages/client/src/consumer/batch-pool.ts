@@ -138,7 +138,7 @@ export class BatchPool {
     this.#working++;
     this.#pace.began(false);
     const failure = await this.#call(call.messages as Task, now);
-    this.#pace.ended(this.#intake.touch() - now);
+    this.#pace.ended(this.#intake.touch() - now, call.messages.length);
     this.#working--;
     if (call.isLost) turn.parts.push(call.messages);
     else if (failure !== null) this.#failed(turn, call.messages as Task, unwrapped(failure.error));
@@ -148,7 +148,7 @@ export class BatchPool {
     }
     call.end(this.#intake.over);
     this.#goOn(turn);
-    this.#pumpSoon();
+    this.#pump();
   }
 
   /** Resolves when the handler has ended, or was given up. */

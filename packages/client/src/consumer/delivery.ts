@@ -389,12 +389,13 @@ export class DeliveredMessage implements ConsumedMessage {
     this.#run.lease.interrupt(reason);
   }
 
-  /** Takes a copy for a call of a batch handler; null if it is settled. Not for applications. */
-  again(call: AbortController, now: number): DeliveredMessage | null {
+  /** Takes it for a call of a batch handler; null if it is settled. Not for applications. */
+  enter(call: AbortController, now: number): DeliveredMessage | null {
     const { lease } = this.#run;
     if (!this.settled) lease.endIfStale(now);
     if (this.settled) return null;
-    const message = new DeliveredMessage(this.#run, this.#step);
+    // A handler that was given up keeps its own signal.
+    const message = this.#call === null ? this : new DeliveredMessage(this.#run, this.#step);
     message.#call = call;
     lease.taken = this.sequence;
     return message;

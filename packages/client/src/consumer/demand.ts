@@ -200,10 +200,10 @@ export class HandlerPace {
     this.#quietInARow = quiet ? this.#quietInARow + 1 : 0;
   }
 
-  /** The application has finished a message. */
-  ended(milliseconds: number): void {
+  /** The application has finished a message, or a batch of `messages`. */
+  ended(milliseconds: number, messages = 1): void {
     this.#running--;
-    this.#handled++;
+    this.#handled += messages;
     this.#milliseconds += milliseconds;
     this.#mean = smoothed(this.#mean, milliseconds);
   }

@@ -36,7 +36,7 @@ const INTERNAL = [
   'onClose',
   'sleep',
   'interrupt',
-  'again',
+  'enter',
   'halt',
   'giveBack',
   'detach',

@@ -116,7 +116,10 @@ describe.each([
       await scene.sleep(20_000);
       expect(table.sizes.slice(first)).toEqual(error instanceof RejectMessage ? [] : [1, 1]);
       expect([await parked(scene), table.early]).toEqual([['g77'], []]);
-      expect(await explain(scene, 'g77')).toMatchObject({ settledSequence: 1, reason: 'it is bad' });
+      expect(await explain(scene, 'g77')).toMatchObject({
+        settledSequence: 1,
+        why: expect.stringContaining('it is bad'),
+      });
       await member.close();
     }),
   );
