@@ -60,6 +60,7 @@ func TestEachCallRefusesAnEmptyNameAndAnUnreadableValue(t *testing.T) {
 	}
 	send := func(options ...SendOption) error { return errorOfCall(topic.Send(ctx, "a", 1, options...)) }
 	handle := func(context.Context, *Delivery[any]) error { return nil }
+	handleMany := func(context.Context, []Delivery[any]) error { return nil }
 	handleBatch := func(context.Context, *Batch[any]) error { return nil }
 	handleStep := func(context.Context, *Delivery[any], *anyStep) error { return nil }
 	handleSteps := func(context.Context, *Batch[any], *anyStep) error { return nil }
@@ -158,8 +159,13 @@ func TestEachCallRefusesAnEmptyNameAndAnUnreadableValue(t *testing.T) {
 			noPlain.BatchWorker(1, WorkerOptions{}, handleBatch).Run(ctx),
 			plain.BatchWorker(0, WorkerOptions{}, handleBatch).Run(ctx),
 		},
-		"Subscription.Rewind": {errorOfCall(plain.Rewind(ctx, "", 1, Audit{}))},
-		"Subscription.Create": {plain.Create(ctx, SubscriptionConfig{EmitsTo: []string{"t"}})},
+		"Subscription.RunBatch": {
+			noPlain.RunBatch(ctx, 1, WorkerOptions{}, handleMany), plain.RunBatch(ctx, 1, WorkerOptions{}, nil),
+			plain.RunBatch(ctx, 0, WorkerOptions{}, handleMany), plain.RunBatch(ctx, 10_001, WorkerOptions{}, handleMany),
+		},
+		"Subscription.MultiGroupWorker": {plain.MultiGroupWorker(-1, WorkerOptions{}, handleMany).Run(ctx)},
+		"Subscription.Rewind":           {errorOfCall(plain.Rewind(ctx, "", 1, Audit{}))},
+		"Subscription.Create":           {plain.Create(ctx, SubscriptionConfig{EmitsTo: []string{"t"}})},
 
 		"Steps.Worker": {
 			noSteps.Worker(WorkerOptions{}, handleStep).Run(ctx),

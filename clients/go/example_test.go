@@ -129,6 +129,18 @@ func ExampleWorker_Run() {
 	}
 }
 
+func ExampleSubscription_RunBatch() {
+	orders := seriatim.NewTopic(client, "orders", seriatim.Text())
+	handle := func(_ context.Context, messages []seriatim.Delivery[string]) error {
+		fmt.Println(len(messages), messages[0].Group, messages[0].Value)
+		return nil
+	}
+	err := orders.Subscription("report").RunBatch(ctx, 1000, seriatim.WorkerOptions{}, handle)
+	if err != nil {
+		log.Fatal(err)
+	}
+}
+
 func ExampleNewSteps() {
 	// The state of a group is an int, and so is a reply.
 	totals := seriatim.NewSteps(orders, "totals", seriatim.JSON[int](), seriatim.JSON[int]())

@@ -60,13 +60,19 @@ func MessageIDs(ctx context.Context) []string {
 	if !ok {
 		return nil
 	}
-	var ids []string
-	for at := handled.from; at < handled.to; at++ {
-		m := handled.task.Messages[at]
+	return handled.ids()
+}
+
+func (h handledMessages) ids() (ids []string) {
+	for _, part := range h.task.Parts {
+		ids = append(ids, handledMessages{h.topic, part, 0, len(part.Messages)}.ids()...)
+	}
+	for at := h.from; at < h.to; at++ {
+		m := h.task.Messages[at]
 		record := Record[[]byte]{Group: m.MessageGroup}
-		record.place(handled.task, at)
+		record.place(h.task, at)
 		record.mark = record.markOf(decodeHeaders(m.Headers), m.Value)
-		ids = append(ids, record.messageID(handled.topic))
+		ids = append(ids, record.messageID(h.topic))
 	}
 	return ids
 }

@@ -44,6 +44,10 @@ type Task struct {
 	Done               int         // Count the finished messages here. An error is about the next one.
 	State              []byte      // With steps: the group's state before this task. Empty: none.
 	Effects            *pb.Effects // With steps: fill it. [Steps] needs no protobuf types.
+
+	// Parts is only for a [Tracer], in a batch of several groups. The task then has all messages,
+	// but each part has its own group, partition, attempt and token.
+	Parts []*Task
 }
 
 // Work runs the handler for a subscription's tasks, until an error that a new stream can't fix.
@@ -82,6 +86,9 @@ func (in *invocation) token() FencingToken {
 }
 
 func (in *invocation) bytesTask() *Task {
+	if len(in.task.Parts) > 0 {
+		return joined(in.task.Parts)
+	}
 	parts := &struct { // One allocation serves the usual task.
 		task    Task
 		effects pb.Effects

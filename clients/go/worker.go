@@ -37,8 +37,9 @@ type Worker struct {
 	config       WorkerConfig
 	stopTimeout  time.Duration
 	invoke       invoker
-	refusesSteps bool  // Its handler can't reply, so it must not settle the messages of callers.
-	invalid      error // Why the worker can't run.
+	batch        uint32 // Above 0: a task has up to this many messages of any groups, for one call.
+	refusesSteps bool   // Its handler can't reply, so it must not settle the messages of callers.
+	invalid      error  // Why the worker can't run.
 	status       statusBoard
 	pool         handlerPool
 

@@ -30,6 +30,13 @@ type taskKey struct {
 	partition uint32
 }
 
+func keyOf(part *pb.Task) taskKey {
+	if part.Group == "" {
+		return taskKey{partition: part.Partition}
+	}
+	return taskKey{group: part.Group}
+}
+
 // answer is the result of a task, or of one of its steps.
 type answer struct {
 	result       pb.TaskResult
@@ -42,7 +49,6 @@ func (a *answer) bytes() int { return len(a.result.Reason) + a.effectsBytes }
 type job struct {
 	task         *pb.Task
 	stream       *taskStream
-	key          taskKey
 	in           invocation // The handler's present call.
 	firstContext handlerContext
 	laterContext atomic.Pointer[handlerContext] // Of the present call, if that is not the first.
@@ -58,13 +64,18 @@ type job struct {
 }
 
 func newJob(values context.Context, s *taskStream, task *pb.Task) *job {
-	j := &job{task: task, stream: s, key: taskKey{group: task.Group}, waiting: true}
-	if task.Group == "" {
-		j.key.partition = task.Partition
-	}
+	j := &job{task: unwrapped(task), stream: s, waiting: true}
 	j.firstContext.parent = values
 	j.result.Task = task.Id
 	return j
+}
+
+// logFields names the message at this index, or a batch of several groups.
+func (j *job) logFields(at uint32) []any {
+	if parts := j.task.Parts; len(parts) > 0 {
+		return []any{"groups", len(parts), "messages", messageCount(parts)}
+	}
+	return []any{"group", j.task.Group, "sequence", valueAt(j.task.Sequences, int(at)), "attempt", j.task.Attempt}
 }
 
 // cancel ends the context of the handler's present call, and prevents further calls.
@@ -103,6 +114,9 @@ func (j *job) takeStep() *answer {
 // runJob calls the handler for the task's messages, at most MessagesPerTask at a time.
 func (w *Worker) runJob(j *job) {
 	count, perCall := len(j.task.Messages), int(max(w.config.MessagesPerTask, 1))
+	if w.batch > 0 {
+		perCall = count
+	}
 	var began time.Time
 	var chain stepChain
 	if count > perCall {
@@ -152,10 +166,9 @@ func (w *Worker) callHandler(j *job, own *handlerContext) {
 			err = nil // It is no failure.
 		}
 		if err != nil && (j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_FAILED || isLogged(j.task.Attempt)) {
-			w.client.log.Warn("seriatim: a task failed",
-				"topic", w.config.Topic, "subscription", w.config.Subscription, "group", j.task.Group,
-				"sequence", valueAt(j.task.Sequences, int(j.result.DoneMessages)), "attempt", j.task.Attempt,
-				"error", err.Error())
+			w.client.log.Warn("seriatim: a task failed", slices.Concat(
+				[]any{"topic", w.config.Topic, "subscription", w.config.Subscription},
+				j.logFields(j.result.DoneMessages), []any{"error", err.Error()})...)
 		}
 		if endTrace != nil {
 			endTrace(err)

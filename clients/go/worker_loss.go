@@ -48,8 +48,7 @@ func (w *Worker) reportLoss(j *job) {
 	if j.timedOut {
 		text = "seriatim: a task has reached its time limit, so its handler is cancelled"
 	}
-	w.warn(text, "group", j.task.Group, "attempt", j.task.Attempt,
-		"sequence", valueAt(j.task.Sequences, int(j.doneMessages.Load())))
+	w.warn(text, j.logFields(j.doneMessages.Load())...)
 	w.watchReturn(j)
 }
 
@@ -68,7 +67,7 @@ func (w *Worker) watchReturn(j *job) {
 	time.AfterFunc(w.pool.returnWait, func() {
 		if w.pool.holds(j) && w.aborting.Err() == nil {
 			w.warn("seriatim: a cancelled handler has not returned, so it holds its slot and its group",
-				"group", j.task.Group)
+				j.logFields(j.doneMessages.Load())...)
 		}
 	})
 }

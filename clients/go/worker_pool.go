@@ -13,7 +13,7 @@ import (
 const startWaitMax = time.Second
 
 // handlerPool runs the tasks of a worker's streams. It starts a task only if a slot is free, and
-// its group has no handler. Both can be taken by a handler whose stream has ended.
+// its groups have no handler. Both can be taken by a handler whose stream has ended.
 //
 // A runner goroutine handles tasks until none is ready. Before each one it starts a further runner
 // if more are ready, and none is starting. So a blocked handler delays no other task, and quick
@@ -28,7 +28,7 @@ type handlerPool struct {
 	stream    *taskStream          // Nil between two streams.
 	claims    map[taskKey]struct{} // The groups of the ready and the running jobs.
 	ready     []*job               // They need only a slot.
-	blocked   []*job               // Another job has their group.
+	blocked   []*job               // Another job has one of their groups.
 	running   int
 	inherited int  // Running jobs of earlier streams.
 	starting  bool // A runner has been started, and has not taken the lock yet.
@@ -48,7 +48,7 @@ func (p *handlerPool) detach(s *taskStream) (lost []*job) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	for _, j := range p.ready {
-		delete(p.claims, j.key)
+		p.unclaim(j)
 	}
 	for id, j := range s.jobs {
 		if j.waiting {
@@ -116,7 +116,7 @@ func (p *handlerPool) answerStep(s *taskStream, step *answer) {
 func (p *handlerPool) add(j *job) {
 	s := j.stream
 	s.jobs[j.task.Id] = j
-	_, isBlocked := p.claims[j.key]
+	isBlocked := !p.claim(j)
 	if s.hasStatus && (isBlocked || p.running+len(p.ready) >= p.concurrency) {
 		p.limitWait(j)
 	}
@@ -124,8 +124,27 @@ func (p *handlerPool) add(j *job) {
 		p.blocked = append(p.blocked, j)
 		return
 	}
-	p.claims[j.key] = struct{}{}
 	p.ready = append(p.ready, j)
+}
+
+// claim takes all groups of a job, or none.
+func (p *handlerPool) claim(j *job) bool {
+	parts := partsOf(j.task)
+	for _, part := range parts {
+		if _, isTaken := p.claims[keyOf(part)]; isTaken {
+			return false
+		}
+	}
+	for _, part := range parts {
+		p.claims[keyOf(part)] = struct{}{}
+	}
+	return true
+}
+
+func (p *handlerPool) unclaim(j *job) {
+	for _, part := range partsOf(j.task) {
+		delete(p.claims, keyOf(part))
+	}
 }
 
 func (p *handlerPool) limitWait(j *job) {
@@ -163,22 +182,25 @@ func (p *handlerPool) giveBack(j *job) {
 		p.blocked = slices.Delete(p.blocked, at, at+1)
 	} else {
 		p.ready = slices.DeleteFunc(p.ready, func(other *job) bool { return other == j })
-		p.freeGroup(j.key)
+		p.freeGroups(j)
 	}
 	j.result.Outcome, j.result.Reason = pb.TaskOutcome_TASK_OUTCOME_NOT_STARTED, "no handler was free"
 	p.answer(j)
 	p.wakeRunner()
 }
 
-// freeGroup passes a group on to the first job that waits for it.
-func (p *handlerPool) freeGroup(key taskKey) {
-	at := slices.IndexFunc(p.blocked, func(j *job) bool { return j.key == key })
-	if at < 0 {
-		delete(p.claims, key)
-		return
+// freeGroups passes a job's groups on to the first jobs that wait for them.
+func (p *handlerPool) freeGroups(j *job) {
+	p.unclaim(j)
+	blocked := p.blocked
+	p.blocked = nil
+	for _, next := range blocked {
+		if p.claim(next) {
+			p.ready = append(p.ready, next)
+		} else {
+			p.blocked = append(p.blocked, next)
+		}
 	}
-	p.ready = append(p.ready, p.blocked[at])
-	p.blocked = slices.Delete(p.blocked, at, at+1)
 }
 
 func (p *handlerPool) answer(j *job) {
@@ -231,7 +253,7 @@ func (p *handlerPool) take() *job {
 
 func (p *handlerPool) finish(j *job) {
 	p.running--
-	p.freeGroup(j.key)
+	p.freeGroups(j)
 	if j.stream == p.stream {
 		p.answer(j)
 		return

@@ -76,7 +76,7 @@ func (s *taskStream) exchange(
 	if err != nil {
 		return statusError(err, nil)
 	}
-	_ = stream.Send(&pb.WorkRequest{Open: w.config.open()}) // If a send fails, Recv gives the reason.
+	_ = stream.Send(&pb.WorkRequest{Open: w.open()}) // If a send fails, Recv gives the reason.
 	go s.write(ctx, stream)
 	for {
 		response, err := stream.Recv()
@@ -92,7 +92,8 @@ func (s *taskStream) exchange(
 	}
 }
 
-func (c WorkerConfig) open() *pb.WorkOpen {
+func (w *Worker) open() *pb.WorkOpen {
+	c := w.config
 	return &pb.WorkOpen{
 		Topic:             c.Topic,
 		Subscription:      c.Subscription,
@@ -101,6 +102,7 @@ func (c WorkerConfig) open() *pb.WorkOpen {
 		MessagesPerTask:   c.MessagesPerTask,
 		TaskTimeoutMs:     uint32(wholeMilliseconds(c.TaskTimeout)),
 		AnswersHeartbeats: true,
+		Batch:             w.batch,
 	}
 }
 
@@ -166,7 +168,7 @@ func (s *taskStream) nextRequest() *pb.WorkRequest {
 		request.Stop, s.sentStop = true, true
 	}
 	if s.hasStatus {
-		request.TakesAhead = !s.sentAhead
+		request.TakesAhead = !s.sentAhead && s.worker.batch == 0
 		request.TakesStepsAhead = request.TakesAhead && s.hasSteps
 		s.sentAhead = true
 		if slots := pool.slots(); slots != s.sentSlots {

@@ -20,6 +20,8 @@ import driver_values
 from seriatim import (
     FOREVER,
     AsyncClient,
+    Batch,
+    BatchRecord,
     CallError,
     CancelTimer,
     Client,
@@ -262,6 +264,8 @@ class Driver:
                 return self.send_waiting(command) if command.get("wait") and ASYNCIO else self.send(command)
             case "resumeGroup":
                 answer(command, lambda: self.producer.resume_group(command["topic"], command["group"]), nothing)
+            case "work" if "batch" in command:
+                self.work_in_batches(command)
             case "work":
                 self.work(command)
             case "finish":
@@ -378,6 +382,27 @@ class Driver:
             expected_sequence=command.get("expectedSequence"),
             timers=list(map(timer_of, command.get("timers", []))),
         )
+
+    def work_in_batches(self, command: Command) -> None:
+        batches: list[Batch[bytes]] = []
+
+        def handle(batch: Batch[bytes]) -> None:
+            batches.append(batch)
+            if any(one.value == b"bad" for one in batch):
+                raise RuntimeError("a bad message")
+
+        async def handle_async(batch: Batch[bytes]) -> None:
+            handle(batch)
+
+        def describe(one: BatchRecord[bytes]) -> Command:
+            place = {"group": one.group, "sequence": one.sequence, "messageId": one.message_id}
+            return {"value": one.value.decode(), "attempt": one.attempt, **place}
+
+        worker = self.worker = self.subscription(command).batch_worker(
+            handle_async if ASYNCIO else handle, batch=command["batch"], concurrency=command["concurrency"]
+        )
+        run = worker.run_async if ASYNCIO else worker.run
+        self.ask(command, lambda: run(signals=False), lambda _: {"batches": [[*map(describe, one)] for one in batches]})
 
     def work(self, command: Command) -> None:
         handled: list[Command] = []

@@ -74,6 +74,11 @@ export interface Work {
    * is 1 and the value begins with `fail`.
    */
   readonly fast?: true;
+  /**
+   * The handler gets up to this many messages of any groups. It writes no event, and records each
+   * call for `batches`. It fails if one of its values is `bad`.
+   */
+  readonly batch?: number;
 }
 
 /** Ends the handler of a task. Ignore an unknown task. */
@@ -242,6 +247,8 @@ export type Order = Finish | { readonly op: 'stop' };
 const count = z.int().nonnegative();
 const flag = z.boolean().nullish();
 
+const HANDLED = z.object({ group: z.string(), value: z.string(), sequence: count, attempt: count });
+
 const CALL_RECEIPT = z.object({
   group: z.string(),
   partition: count,
@@ -284,9 +291,9 @@ export const ANSWER = z.discriminatedUnion('ok', [
     equal: flag,
     shown: z.string().nullish(),
     /** `work` with `fast`. */
-    handled: z
-      .array(z.object({ group: z.string(), value: z.string(), sequence: count, attempt: count }))
-      .nullish(),
+    handled: z.array(HANDLED).nullish(),
+    /** `work` with `batch`: the messages of each call. */
+    batches: z.array(z.array(HANDLED.extend({ messageId: z.string() }))).nullish(),
   }),
   z.object({
     id: count,

@@ -165,6 +165,9 @@ func sendAttributes(messages []seriatim.Message) []attribute.KeyValue {
 }
 
 func taskAttributes(task *seriatim.Task) []attribute.KeyValue {
+	if len(task.Parts) > 0 {
+		return []attribute.KeyValue{keyBatchSize.Int(len(task.Messages))}
+	}
 	attributes := []attribute.KeyValue{partitionAttribute(task.Partition)}
 	if task.Group != "" {
 		attributes = append(attributes, keyGroup.String(task.Group))

@@ -53,6 +53,7 @@ WITHOUT_OPTIONS = {
     *("CallError", "InvalidArgumentError", "Reject", "SendsLostError", "SeriatimError", "ErrorCode"),
     *("Declaration", "Difference", "FiredTimer", "GroupPosition", "Message", "Position", "ReadEvent", "Receipt"),
     *("Record", "Task", "WorkerState", "WorkerStatus", "Codec", "JsonCodec", "PydanticCodec", "FOREVER"),
+    *("Batch", "BatchRecord"),
     *("Timer", "CancelTimer"),  # The call that gets one checks it.
 }
 # For these, the empty text names one thing, or the node refuses it. It widens no call.
@@ -115,8 +116,8 @@ SUBJECTS = {
     seriatim.AsyncReader: lambda client: reader(client)._for_asyncio(),
     seriatim.Topic: lambda client: client.topic("t"),
     seriatim.AsyncTopic: lambda client: awaited(client).topic("t"),
-    seriatim.Subscription: subscription,
-    seriatim.AsyncSubscription: lambda client: subscription(awaited(client)),
+    seriatim.Subscription: lambda client: client.topic("t").subscription("s"),
+    seriatim.AsyncSubscription: lambda client: awaited(client).topic("t").subscription("s"),
     admin.Admin: lambda client: client.admin,
     admin.AsyncAdmin: lambda client: awaited(client).admin,
     TestBroker: broker,

@@ -68,6 +68,19 @@ def test_a_message_keeps_its_own_context_and_a_failure_marks_the_span(node, clie
     assert (span.kind.name, len(span.links), span.attributes["error.type"]) == ("CLIENT", 1, "TOO_MANY_GROUPS")
 
 
+def test_a_batch_has_one_span_with_a_link_for_each_message(node, client, spans, start):
+    start(client.topic("t").subscription("s").run_batch, lambda _batch: None)
+    message = {"headers": [{"name": "traceparent", "value": f"00-{'a1' * 16}-{'b2' * 8}-01".encode()}]}
+    place = {"sequences": [1], "offsets": [4], "timestamps_ms": [1]}
+    parts = [work_pb2.Task(group=group, messages=[message], **place) for group in "ab"]
+    stream = node.stream()
+    stream.responses.put(work_pb2.WorkResponse(tasks=[work_pb2.Task(id=1, parts=parts)]))
+    assert stream.result().outcome == work_pb2.TASK_OUTCOME_DONE
+    [span] = spans.get_finished_spans()
+    assert (len(span.links), span.attributes["messaging.batch.message_count"]) == (2, 2)
+    assert "messaging.destination.partition.id" not in span.attributes
+
+
 def test_the_package_imports_no_optional_library(program):
     child = program("import seriatim.testing; print({'opentelemetry', 'pydantic', 'pytest'} & sys.modules.keys())")
     assert child.communicate(timeout=WAIT)[0] == b"set()\n"

@@ -1,5 +1,6 @@
 import type { Scenario } from '../runner/scenario.ts';
 import { ADMIN_SCENARIOS } from './admin.ts';
+import { BATCH_SCENARIOS } from './batches.ts';
 import { CALL_SCENARIOS } from './calls.ts';
 import { CODEC_SCENARIOS } from './codecs.ts';
 import { CONNECTION_SCENARIOS } from './connection.ts';
@@ -22,6 +23,7 @@ import { WORKER_SCENARIOS } from './worker.ts';
 export const SCENARIOS: readonly Scenario[] = [
   ...WORKER_SCENARIOS,
   ...HANDLER_SCENARIOS,
+  ...BATCH_SCENARIOS,
   ...READING_SCENARIOS,
   ...CONNECTION_SCENARIOS,
   ...SENDING_SCENARIOS,

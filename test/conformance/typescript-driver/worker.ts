@@ -49,6 +49,24 @@ export function startWorker(cluster: Cluster, work: Work, signal: AbortSignal): 
     return { consumer, ended: running.then(nothing) };
   }
   const consumer = cluster.consumer({ topic, subscription });
+  if (work.batch !== undefined) {
+    const calls: (readonly ConsumedMessage[])[] = [];
+    const running = consumer.run(
+      (messages) => {
+        calls.push(messages);
+        if (messages.some(({ value }) => value.toString() === 'bad')) throw new Error('a bad message');
+      },
+      { batch: work.batch, concurrency, signal },
+    );
+    const describe = ({ group, value, sequence, attempt, messageId }: ConsumedMessage) => ({
+      group,
+      value: value.toString(),
+      sequence,
+      attempt,
+      messageId,
+    });
+    return { consumer, ended: running.then(() => ({ batches: calls.map((call) => call.map(describe)) })) };
+  }
   if (work.fast) {
     const handled: NonNullable<Success['handled']> = [];
     const running = consumer.run(([{ group, value, sequence, attempt }]) => {

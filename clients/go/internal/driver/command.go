@@ -37,9 +37,9 @@ type command struct {
 	Receipt                    receipt
 
 	// Working.
-	Concurrency, MessagesPerTask int
-	TaskTimeoutMs                int64
-	Steps, IgnoresCancel, Fast   bool
+	Concurrency, MessagesPerTask, Batch int
+	TaskTimeoutMs                       int64
+	Steps, IgnoresCancel, Fast          bool
 
 	// Finishing a task.
 	Task, DoneMessages           int

@@ -23,6 +23,8 @@ func (d *driver) work(c command) {
 	options := seriatim.WorkerOptions{Concurrency: c.Concurrency, TaskTimeout: milliseconds(c.TaskTimeoutMs)}
 	subscription, fast := d.topic(c).Subscription(c.Subscription), &fastHandler{}
 	switch {
+	case c.Batch > 0:
+		d.worker = subscription.MultiGroupWorker(c.Batch, options, fast.handleBatch)
 	case c.Fast:
 		d.worker = subscription.Worker(options, fast.handle)
 	case c.Steps:
@@ -37,13 +39,39 @@ func (d *driver) work(c command) {
 	d.stop = stop
 	d.commands.Go(func() {
 		err := worker.Run(ctx)
-		d.answer(c.ID, object{"handled": fast.handled}, err)
+		d.answer(c.ID, object{"handled": fast.handled, "batches": fast.describeBatches(d.topic(c))}, err)
 	})
 }
 
 type fastHandler struct {
 	mu      sync.Mutex
 	handled []object
+	batches [][]seriatim.Delivery[string]
+}
+
+func (h *fastHandler) handleBatch(_ context.Context, messages []seriatim.Delivery[string]) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	h.batches = append(h.batches, messages)
+	for _, m := range messages {
+		if m.Value == "bad" {
+			return errors.New("a bad message")
+		}
+	}
+	return nil
+}
+
+func (h *fastHandler) describeBatches(topic *seriatim.Topic[string]) [][]object {
+	batches := make([][]object, len(h.batches))
+	for at, messages := range h.batches {
+		for _, m := range messages {
+			batches[at] = append(batches[at], object{
+				"group": m.Group, "value": m.Value, "sequence": m.Sequence, "attempt": m.Attempt,
+				"messageId": topic.MessageID(m.Record),
+			})
+		}
+	}
+	return batches
 }
 
 func (h *fastHandler) handle(_ context.Context, m *seriatim.Delivery[string]) error {

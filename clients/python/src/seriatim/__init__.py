@@ -6,6 +6,7 @@ Begin with `Client` or `AsyncClient`, and their method `topic`.
 from ._async_client import AsyncClient
 from ._async_subscription import AsyncSubscription
 from ._async_topic import AsyncTopic
+from ._batch import Batch, BatchRecord
 from ._client import Client
 from ._codecs import Codec, JsonCodec, PydanticCodec
 from ._declaration import Declaration, Difference
@@ -31,6 +32,8 @@ __all__ = [
     "AsyncReader",
     "AsyncSubscription",
     "AsyncTopic",
+    "Batch",
+    "BatchRecord",
     "CallError",
     "CancelTimer",
     "Client",

@@ -1,11 +1,12 @@
 """Checks of the program's arguments. Python itself refuses only unknown keywords."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Any, TypeVar
 
 from ._errors import BadTypeError, require
 
 Kind = TypeVar("Kind")
+_INSTEAD_OF = {"compact": "keep the last value as a step's state", "filter": "use an `if` in the handler"}
 
 
 class _Omitted(str):
@@ -20,6 +21,13 @@ OMITTED: str = _Omitted()
 def unreadable(name: str, wanted: str, value: object) -> BadTypeError:
     """It names only the type, because the value can be a secret."""
     return BadTypeError("INVALID_ARGUMENT", f"`{name}` must be {wanted}, not {type(value).__name__}")
+
+
+def refuse_unbuilt(names: Iterable[str]) -> None:
+    """Gives a hint for the options that other brokers have."""
+    for name in names:
+        if name in _INSTEAD_OF:
+            raise BadTypeError("INVALID_ARGUMENT", f"there is no option `{name}`: {_INSTEAD_OF[name]}")
 
 
 def instance_of(kind: type[Kind], value: object, name: str) -> Kind:

@@ -4,10 +4,11 @@ from collections.abc import AsyncIterator, Callable, Mapping
 from typing import Generic, TypeVar, Unpack
 
 from ._awaiting import awaitable, in_thread, items_of
+from ._batch import Batch
 from ._caller import CallOptions
 from ._receipt import Receipt
 from ._step import Step
-from ._subscription import Audit, Subscription, WorkerOptions
+from ._subscription import Audit, BatchOptions, Subscription, WorkerOptions
 from ._time import Duration
 from ._worker import Worker
 from .admin import ResolveGroupResponse, WaitingGroup, WaitKind
@@ -43,6 +44,16 @@ class AsyncSubscription(Generic[V, S, R]):
     def worker(self, handler: Callable[[Step[V, S, R]], object], **options: Unpack[WorkerOptions]) -> Worker:
         """Makes a worker. Run it with `async with` or `run_async`."""
         return self._blocking.worker(handler, **options)
+
+    async def run_batch(
+        self, handler: Callable[[Batch[V]], object], *, signals: bool = True, **options: Unpack[BatchOptions]
+    ) -> None:
+        """Like `Subscription.run_batch`, on the caller's loop. Cancelling it is a graceful stop."""
+        await self.batch_worker(handler, **options).run_async(signals=signals)
+
+    def batch_worker(self, handler: Callable[[Batch[V]], object], **options: Unpack[BatchOptions]) -> Worker:
+        """Makes the worker of `run_batch`, for its status, for `async with`, or for a test."""
+        return self._blocking.batch_worker(handler, **options)
 
     async def call(self, group: str, value: V, **options: Unpack[CallOptions]) -> R:
         """Sends a message, and returns the reply of its step. Cancelling ends only the wait.

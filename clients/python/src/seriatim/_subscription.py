@@ -5,7 +5,8 @@ from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Executor
 from typing import Any, Generic, TypedDict, TypeVar, Unpack
 
-from ._arguments import OMITTED
+from ._arguments import OMITTED, count_of, refuse_unbuilt
+from ._batch import Batch, batch_handler
 from ._caller import Caller, CallOptions
 from ._client import Client
 from ._codecs import encoded
@@ -20,6 +21,7 @@ from ._task import Task
 from ._time import Duration
 from ._wire import message_of
 from ._worker import Worker, is_coroutine_function
+from ._working.session import STEPS_IN_BATCH
 from .admin import (
     CreateSubscriptionRequest,
     DescribeSubscriptionResponse,
@@ -41,6 +43,7 @@ V = TypeVar("V")
 S = TypeVar("S")
 R = TypeVar("R")
 PAGE_GROUPS = 1000
+BATCH_MESSAGES_MAX = 10_000
 _SETTINGS = subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR
 
 
@@ -49,6 +52,18 @@ class WorkerOptions(TypedDict, total=False):
 
     concurrency: int
     messages_per_task: int
+    task_timeout: Duration | None
+    stop_timeout: Duration
+    executor: Executor | None
+
+
+class BatchOptions(TypedDict, total=False):
+    """The keywords of `run_batch` and `batch_worker`. `Worker` describes all but the first two."""
+
+    batch: int
+    """The most messages in a batch, 1 to 10,000. Default: 1,000."""
+    concurrency: int
+    """The most batches at a time. Default: 1."""
     task_timeout: Duration | None
     stop_timeout: Duration
     executor: Executor | None
@@ -112,6 +127,7 @@ class Subscription(Generic[V, S, R]):
         """
         if not callable(handler):
             raise InvalidArgumentError("INVALID_ARGUMENT", f"`handler` must be a function, not {handler!r}")
+        refuse_unbuilt(options)
         codecs = self._codecs
 
         def handle(task: Task) -> Any:
@@ -123,6 +139,30 @@ class Subscription(Generic[V, S, R]):
         wrapper = handle_async if is_coroutine_function(handler) else handle
         worker = Worker(self._client, self.topic, self.name, wrapper, **options)
         worker._session.refuses_steps = not self._has_steps
+        return worker
+
+    def run_batch(
+        self, handler: Callable[[Batch[V]], object], *, signals: bool = True, **options: Unpack[BatchOptions]
+    ) -> None:
+        """Calls the handler with lists of messages of any groups, and ends as `Worker.run` does.
+
+        It takes what has arrived, and never waits to fill a batch. After an exception, or a message
+        that can't be decoded, the handler gets each half. Only a message that fails alone counts a
+        failure. So the handler must be atomic or idempotent.
+        """
+        self.batch_worker(handler, **options).run(signals=signals)
+
+    def batch_worker(self, handler: Callable[[Batch[V]], object], **options: Unpack[BatchOptions]) -> Worker:
+        """Makes the worker of `run_batch`, for its status, for `with`, or for a test."""
+        require(callable(handler), f"`handler` must be a function, not {handler!r}")
+        require(not self._has_steps, STEPS_IN_BATCH)
+        require("messages_per_task" not in options, "give `batch`, and not `messages_per_task`")
+        refuse_unbuilt(options)
+        rest: dict[str, Any] = {"concurrency": 1, **options}
+        size = count_of(rest.pop("batch", 1000), "batch", 1, BATCH_MESSAGES_MAX)
+        wrapper = batch_handler(handler, self.topic, self._codecs.message)
+        worker = Worker(self._client, self.topic, self.name, wrapper, **rest)
+        worker._batch, worker._session.refuses_steps = size, True
         return worker
 
     def call(self, group: str, value: V, **options: Unpack[CallOptions]) -> R:

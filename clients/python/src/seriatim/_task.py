@@ -1,6 +1,7 @@
 """What the handler of a `Worker` gets."""
 
 import threading
+from collections.abc import Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from typing import TYPE_CHECKING
@@ -9,7 +10,7 @@ from ._message_id import LazyId, Origin, message_id_of, timer_parts
 from ._stored_state import StoredState
 from ._time import datetime_of
 from ._timers import FiredTimer, fired_timer_of
-from .v1 import message_pb2
+from .v1 import message_pb2, work_pb2
 
 # Few handlers use these fields, and making them takes longer than the rest of a task.
 _MADE_AT_FIRST_USE = {"cancelled": threading.Event, "effects": message_pb2.Effects}
@@ -72,8 +73,10 @@ class Task:
     _state_fault = ""
     if TYPE_CHECKING:
         _stored: StoredState | None = field(default=None, init=False)
+        _parts: Sequence[work_pb2.Task] = field(default=(), init=False)
     else:
         _stored = None  # What the step's new state must be merged with.
+        _parts = ()  # In a batch: one for each group.
 
     @property
     def route_epoch(self) -> int:

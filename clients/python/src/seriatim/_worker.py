@@ -77,6 +77,7 @@ class Worker:
         require(executor is None or hasattr(executor, "submit"), "`executor` must be an Executor")
         is_threaded = not isinstance(self.executor, ProcessPoolExecutor)
         require(is_threaded, "`executor` must use threads; a handler can return the future of a process pool")
+        self._batch = 0  # Above 0: a task has up to this many messages of any groups.
         self._session = Session(self.client._link)
         self._started = threading.Lock()
         self._ended: Future[None] = running_future()
@@ -190,6 +191,7 @@ class Worker:
             messages_per_task=self.messages_per_task,
             task_timeout_ms=round(self.task_timeout * 1000),
             answers_heartbeats=True,
+            batch=self._batch,
         )
         require(self._started.acquire(blocking=False), "a worker runs only once", "CLOSED")
         tracing = self.client._tracing
@@ -207,6 +209,7 @@ class Worker:
             start_span,
             is_async,
             StepMerges(name, self.client._merges),
+            self._batch > 0,
         )
 
         def serve() -> None:

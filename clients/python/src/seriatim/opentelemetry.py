@@ -80,6 +80,8 @@ class OpenTelemetry:
         """Makes the handler run in a span. That of several messages has links, and no parent."""
         first, count = task.messages[0], len(task.messages)
         facts = _facts(task.group, count) | _place(task.partition, first.offset, task.group and first.sequence, count)
+        if len(task._parts) > 1:  # A batch of several groups has no one place.
+            facts = _facts("", count)
         if count == 1:
             facts["messaging.seriatim.message.attempt"] = task.attempt
         # A message that a test has built has no id.

@@ -10,6 +10,7 @@ from concurrent.futures import Executor, Future
 from .._log import log
 from .._threads import ThreadPool
 from ..v1 import work_pb2 as api
+from .batch_job import BatchJob
 from .job import Answer, Job, Setup
 from .stream import Stream
 
@@ -62,15 +63,16 @@ class Dispatcher:
         while self._cancelled and self._cancelled[0][0] + CANCELLED_SECONDS_MAX <= time.monotonic():
             _, job = self._cancelled.popleft()
             if self.running.get(job.key) is job:
-                text = "%s: the cancelled handler of group %r has not returned, and holds its slot and its group"
-                log.warning(text, self._setup.name, job.key)
+                text = "%s: the cancelled handler of %s has not returned, and holds its slot and its group"
+                log.warning(text, self._setup.name, job.describe())
 
     def close(self) -> None:
         self._pool.close()
 
     def receive(self, stream: Stream, response: api.WorkResponse) -> None:
         now, setup = time.monotonic(), self._setup
-        jobs = [Job(task, now, stream.has_status, setup, self) for task in response.tasks]
+        kind = BatchJob if setup.is_batch else Job
+        jobs = [kind(task, now, stream.has_status, setup, self) for task in response.tasks]
         with self._lock:
             if stream is not self._stream:
                 return
@@ -83,7 +85,7 @@ class Dispatcher:
             admitted = self._admit()
         self._start(admitted)
         for job, why in lost:
-            log.warning("%s cancels the handler of group %r: %s", setup.name, job.key, why)
+            log.warning("%s cancels the handler of %s: %s", setup.name, job.describe(), why)
             self._cancelled.append((now, job))
 
     def give_back_before(self, stream: Stream, received_at: float) -> None:
@@ -142,8 +144,9 @@ class Dispatcher:
     def _answer_heartbeat(self, stream: Stream, response: api.WorkResponse) -> None:
         request = api.WorkRequest()
         if response.HasField("status") and not stream.has_status:
-            stream.has_status = request.takes_ahead = True
-            request.takes_steps_ahead = response.status.gives_steps_ahead
+            stream.has_status = True
+            request.takes_ahead = not self._setup.is_batch
+            request.takes_steps_ahead = request.takes_ahead and response.status.gives_steps_ahead
         for job in stream.jobs.values():
             if done := job.done:
                 request.progress.add(task=job.id, done_messages=done)
@@ -170,13 +173,16 @@ class Dispatcher:
         """A job waits while older handlers have its slot or its group."""
         admitted, waiting, running = [], [], self.running
         for job in self._waiting:
-            if len(running) < self._concurrency and job.key not in running:
+            if len(running) < self._concurrency and job.key not in running and not (job.keys and self._overlaps(job)):
                 running[job.key] = job
                 admitted.append(job)
             else:
                 waiting.append(job)
         self._waiting = waiting
         return admitted
+
+    def _overlaps(self, batch: Job) -> bool:
+        return any(not batch.keys.isdisjoint(other.keys) for other in self.running.values())
 
     def _start(self, jobs: list[Job]) -> None:
         if not jobs:

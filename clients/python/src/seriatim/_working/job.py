@@ -59,6 +59,7 @@ class Setup:
     start_span: Callable[[Task], Callable[[BaseException | None], None]] | None
     runs_on_loop: bool
     merges: StepMerges
+    is_batch: bool
     is_stopping: bool = False
 
 
@@ -71,6 +72,7 @@ class Job:
     # Most jobs keep these values.
     done = 0  # The messages whose calls have returned.
     is_cancelled = False
+    keys: frozenset[str | int] = frozenset()  # Only in a batch: those of all its groups.
     _task: Task | None = None
     _future: asyncio.Future[None] | None = None
     _end_span: Callable[[BaseException | None], None] | None = None
@@ -93,6 +95,10 @@ class Job:
         self._setup = setup
         self._owner = owner
         self._claim = threading.Lock()
+
+    def describe(self) -> str:
+        """Names the job in a log line."""
+        return f"group {self.key!r}"
 
     def claim(self) -> bool:
         """True for one caller: the one that starts the job, or the one that gives it back."""
@@ -296,18 +302,14 @@ class Job:
                 result.done_messages += max(0, min(task.done_messages, self._call_end - self.done - 1))
         is_repeat = result.outcome == api.TASK_OUTCOME_FAILED and not is_logged(self._source.attempt)
         is_expected = self.is_cancelled or result.postpone_ms or is_repeat
-        source, text = self._source, "%s failed at message %d of group %r, attempt %d"
-        sequence = next(iter(source.sequences[result.done_messages :]), 0)
-        log.log(
-            DEBUG if is_expected else ERROR,
-            text,
-            self._setup.name,
-            sequence,
-            source.group,
-            source.attempt,
-            exc_info=error,
-        )
+        what = self._describe_failed(result.done_messages)
+        log.log(DEBUG if is_expected else ERROR, "%s failed at %s", self._setup.name, what, exc_info=error)
         return result
+
+    def _describe_failed(self, at: int) -> str:
+        source = self._source
+        sequence = next(iter(source.sequences[at:]), 0)
+        return f"message {sequence} of group {source.group!r}, attempt {source.attempt}"
 
     def _finish_span(self, error: BaseException | None) -> None:
         end, self._end_span = self._end_span, None

@@ -29,6 +29,7 @@ SILENCE_SECONDS_MAX = 5
 TICK_SECONDS = 0.1
 CLEANUP_SECONDS_MAX = 2  # For cancelled handlers, after the time limit of a stop.
 UNSTARTED_SECONDS_MAX = 1
+STEPS_IN_BATCH = "a subscription with steps can't be handled in batches, so use `worker`"
 
 
 class Session:
@@ -69,7 +70,7 @@ class Session:
                     self._tick(None)
             if self._has_refused:
                 text = "the subscription has steps, so give `state` or `reply` to `Topic.subscription`"
-                raise SeriatimError("INVALID_SUBSCRIPTION", text)
+                raise SeriatimError("INVALID_SUBSCRIPTION", STEPS_IN_BATCH if setup.is_batch else text)
         except KeyboardInterrupt:
             self._stop_by = -math.inf
             raise

@@ -11,7 +11,7 @@ from typing import Any, Self, TypeVar
 
 from google.protobuf.descriptor import Descriptor, FieldDescriptor
 
-from .._arguments import count_of, flag_of, instance_of, list_of, unreadable
+from .._arguments import count_of, flag_of, instance_of, list_of, refuse_unbuilt, unreadable
 from .._errors import BadTypeError, SeriatimError, require
 from .._time import FOREVER, checked_seconds, datetime_of, milliseconds_of, timestamp_ms_of
 from .._wire import bytes_of
@@ -78,6 +78,7 @@ def is_repeated(field: FieldDescriptor) -> bool:
 def _field(descriptor: Descriptor, name: str) -> FieldDescriptor:
     field = descriptor.fields_by_name.get(name) or descriptor.fields_by_name.get(f"{name}_ms")
     if field is None or name.endswith("_ms"):
+        refuse_unbuilt([name])
         raise BadTypeError("INVALID_ARGUMENT", f"there is no setting `{name}`")
     return field
 

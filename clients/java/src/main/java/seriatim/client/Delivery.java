@@ -2,10 +2,13 @@ package seriatim.client;
 
 import java.lang.System.Logger.Level;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import seriatim.client.internal.LogLines;
 import seriatim.proto.v1.Effects;
 import seriatim.proto.v1.MergedState;
@@ -16,7 +19,8 @@ import seriatim.proto.v1.TaskResult;
 
 /**
  * One task of the protocol. The node may put a group's next messages into it, beyond the worker's
- * messages per task. The handler then gets several {@link Task}s, one after the other.
+ * messages per task. The handler then gets several {@link Task}s, one after the other. A
+ * <i>batch</i> has the messages of any groups, for one call.
  */
 final class Delivery {
   /** After this time the group goes back to the node, so that other groups get a turn. */
@@ -36,6 +40,9 @@ final class Delivery {
    */
   final Object orderKey;
 
+  /** Only in a batch: the order keys of all its groups. */
+  final Set<Object> batchKeys;
+
   /** The handler's thread while it runs. The lock of the handler pool guards it. */
   Thread thread;
 
@@ -50,12 +57,26 @@ final class Delivery {
   private Task returnedFrom;
 
   Delivery(seriatim.proto.v1.Task wire, WorkerSettings settings, Outbox outbox, long arrivedMs) {
-    this.wire = wire;
+    // A batch of one group acts as an ordinary task, so that logs and spans name the group.
+    this.wire =
+        wire.getPartsCount() == 1 ? wire.getParts(0).toBuilder().setId(wire.getId()).build() : wire;
     this.settings = settings;
     this.outbox = outbox;
     this.arrivedMs = arrivedMs;
-    this.orderKey =
-        wire.getGroup().isEmpty() ? Integer.valueOf(wire.getPartition()) : wire.getGroup();
+    this.orderKey = keyOf(wire.getPartsCount() > 0 ? wire.getParts(0) : wire);
+    this.batchKeys =
+        settings.isBatch()
+            ? parts().stream().map(Delivery::keyOf).collect(Collectors.toSet())
+            : Set.of();
+  }
+
+  private static Object keyOf(seriatim.proto.v1.Task part) {
+    return part.getGroup().isEmpty() ? Integer.valueOf(part.getPartition()) : part.getGroup();
+  }
+
+  /** Returns one task for each group. */
+  List<seriatim.proto.v1.Task> parts() {
+    return wire.getPartsCount() > 0 ? wire.getPartsList() : List.of(wire);
   }
 
   boolean isCancelled() {
@@ -78,11 +99,15 @@ final class Delivery {
 
   /** Begins a log line. */
   String describe() {
-    return "A task of " + settings.describe() + ", group " + wire.getGroup() + ",";
+    return wire.getPartsCount() > 0
+        ? "A batch of " + settings.describe() + ", with " + wire.getPartsCount() + " groups,"
+        : "A task of " + settings.describe() + ", group " + wire.getGroup() + ",";
   }
 
   boolean isAhead() {
-    return outbox.hasStatus() && wire.getMessagesCount() > settings.messagesPerTask();
+    return !settings.isBatch()
+        && outbox.hasStatus()
+        && wire.getMessagesCount() > settings.messagesPerTask();
   }
 
   TaskProgress progress() {
@@ -125,9 +150,12 @@ final class Delivery {
 
   private TaskResult callUntilDone(BooleanSupplier isStopping, Consumer<TaskResult> answerStep) {
     int count = wire.getMessagesCount();
+    for (seriatim.proto.v1.Task part : wire.getPartsList()) {
+      count += part.getMessagesCount();
+    }
     int perCall = isAhead() ? settings.messagesPerTask() : count;
     long startNanos = perCall < count ? System.nanoTime() : 0;
-    var chain = new StepChain(wire);
+    var chain = new StepChain(parts().get(0));
     while (!cancelled) {
       int size = Math.min(perCall, count - doneMessages);
       TaskResult result = call(new Task(this, settings, doneMessages, size, chain.state()));
@@ -181,10 +209,18 @@ final class Delivery {
     } else {
       settings.handler().handle(task);
     }
+    if (settings.isBatch() && isInterruptedByProgram()) {
+      throw new InterruptedException("the handler has returned after an interrupt");
+    }
     if (task.postponement == null) {
       finishState(task);
     }
     returnedFrom = task;
+  }
+
+  /** The node knows nothing of such an interrupt, so it would take the batch as done. */
+  private boolean isInterruptedByProgram() {
+    return !cancelled && (Thread.currentThread().isInterrupted() || settings.isExecutorShutDown());
   }
 
   /** Only a cancellation may end the wait for a merge, and no interrupt that the handler left. */
@@ -209,7 +245,7 @@ final class Delivery {
     }
     if (!cancelled && (isSignal(cause) || isLogged(wire.getAttempt()))) {
       LogLines.write(
-          Level.WARNING, describe() + " has failed at attempt " + wire.getAttempt(), thrown);
+          Level.WARNING, describe() + " has failed at attempt " + task.attempt(), thrown);
     }
     if (cause instanceof UnreadableStateException) {
       TaskOutcome outcome =
@@ -246,7 +282,7 @@ final class Delivery {
 
   private TaskResult.Builder notDone(Task task, TaskOutcome outcome, String why) {
     String reason = Objects.toString(why, "");
-    int done = doneMessages + Math.min(task.doneMessages, task.size - 1);
+    int done = settings.isBatch() ? 0 : doneMessages + Math.min(task.doneMessages, task.size - 1);
     return result(outcome, done)
         .setReason(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
   }

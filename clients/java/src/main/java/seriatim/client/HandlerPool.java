@@ -2,12 +2,11 @@ package seriatim.client;
 
 import java.util.ArrayDeque;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Queue;
-import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
@@ -39,8 +38,8 @@ final class HandlerPool {
   /** The deliveries of the current stream that have no result, by their ids. */
   private final Map<Long, Delivery> unanswered = new HashMap<>();
 
-  /** The order keys of the deliveries that are ready or run, also those of ended streams. */
-  private final Set<Object> admitted = new HashSet<>();
+  /** The deliveries that are ready or run, by their order keys, also those of ended streams. */
+  private final Map<Object, Delivery> admitted = new HashMap<>();
 
   /** These deliveries lack only a thread. */
   private final Queue<Delivery> ready = new ArrayDeque<>();
@@ -56,6 +55,9 @@ final class HandlerPool {
 
   private boolean waking;
 
+  /** A batch worker has got the task of a step. Only a node of 0.2.0 sends one. */
+  volatile boolean hasMetSteps;
+
   /** When the user's executor took the runner that is waking. */
   private volatile long submittedMs = Long.MAX_VALUE;
 
@@ -65,7 +67,7 @@ final class HandlerPool {
   }
 
   synchronized Outbox beginStream(Consumer<WorkRequest> stream) {
-    outbox = new Outbox(stream, settings.concurrency() - leftOver);
+    outbox = new Outbox(stream, settings.concurrency() - leftOver, !settings.isBatch());
     return outbox;
   }
 
@@ -88,6 +90,11 @@ final class HandlerPool {
       }
       for (seriatim.proto.v1.Task wire : response.getTasksList()) {
         var delivery = new Delivery(wire, settings, outbox, now);
+        if (settings.isBatch() && wire.getCanPark()) {
+          hasMetSteps = true;
+          outbox.add(delivery.notStarted());
+          continue;
+        }
         unanswered.put(wire.getId(), delivery);
         if (!admit(delivery)) {
           blocked.add(delivery);
@@ -116,8 +123,7 @@ final class HandlerPool {
    */
   void tick() {
     Checks.require(
-        !(settings.executor() instanceof ExecutorService service && service.isShutdown())
-            || isStopping.getAsBoolean(),
+        !settings.isExecutorShutDown() || isStopping.getAsBoolean(),
         ErrorCode.CLOSED,
         "the worker's executor is shut down");
     synchronized (this) {
@@ -147,11 +153,20 @@ final class HandlerPool {
   }
 
   private boolean admit(Delivery delivery) {
-    if (admitted.size() >= settings.concurrency() || !admitted.add(delivery.orderKey)) {
+    if (admitted.size() >= settings.concurrency() || overlaps(delivery)) {
       return false;
     }
+    admitted.put(delivery.orderKey, delivery);
     ready.add(delivery);
     return true;
+  }
+
+  private boolean overlaps(Delivery delivery) {
+    if (!settings.isBatch()) {
+      return admitted.containsKey(delivery.orderKey);
+    }
+    return admitted.values().stream()
+        .anyMatch(other -> !Collections.disjoint(other.batchKeys, delivery.batchKeys));
   }
 
   private void release(Delivery delivery) {

@@ -17,6 +17,7 @@ final class Outbox {
   private static final int REQUEST_RESULTS_MAX = 1_024;
 
   private final Consumer<WorkRequest> stream;
+  private final boolean takesAhead;
   private final Queue<TaskResult> results = new ArrayDeque<>();
 
   /** The rest of the next request. Null if only results make one necessary. */
@@ -28,7 +29,8 @@ final class Outbox {
   private volatile boolean hasStatus;
 
   /** The header of the stream tells these slots. */
-  Outbox(Consumer<WorkRequest> stream, int slots) {
+  Outbox(Consumer<WorkRequest> stream, int slots, boolean takesAhead) {
+    this.takesAhead = takesAhead;
     this.stream = stream;
     this.slots = slots;
     this.toldSlots = slots;
@@ -48,7 +50,7 @@ final class Outbox {
       return;
     }
     hasStatus = true;
-    next().setTakesAhead(true).setTakesStepsAhead(givesStepsAhead);
+    next().setTakesAhead(takesAhead).setTakesStepsAhead(takesAhead && givesStepsAhead);
     setSlots(slots);
   }
 

@@ -103,6 +103,13 @@ public final class Task {
 
   /** Returns at least one message, with its sequence and time stamp. */
   public List<StoredMessage> messages() {
+    if (wire.getPartsCount() > 0) {
+      return parts().stream()
+          .flatMap(
+              part ->
+                  IntStream.range(0, part.getMessagesCount()).mapToObj(at -> storedOf(part, at)))
+          .toList();
+    }
     return IntStream.range(0, size).mapToObj(this::stored).toList();
   }
 
@@ -131,14 +138,12 @@ public final class Task {
 
   /** Returns 1 for the first delivery, and a higher number after failures. */
   public int attempt() {
-    return wire.getAttempt();
+    return parts().get(0).getAttempt();
   }
 
   /** Returns the token of the group's lease. */
   public LeaseToken leaseToken() {
-    FencingToken token = wire.getToken();
-    return new LeaseToken(
-        token.getGeneration(), token.getRouteEpoch(), token.getEpoch(), token.getCounter());
+    return tokenOf(wire);
   }
 
   /**
@@ -252,6 +257,10 @@ public final class Task {
     }
   }
 
+  List<seriatim.proto.v1.Task> parts() {
+    return delivery.parts();
+  }
+
   /** Adds the new state to the effects. It may wait for a node. */
   void finishState() {
     state.finish(wire.getCanPark());
@@ -301,18 +310,35 @@ public final class Task {
 
   private StoredMessage stored(int index) {
     int at = inDelivery(index);
+    seriatim.proto.v1.Task part = wire;
+    for (int next = 0; at >= part.getMessagesCount(); next++) {
+      at -= part.getMessagesCount();
+      part = wire.getParts(next);
+    }
+    return storedOf(part, at);
+  }
+
+  static StoredMessage storedOf(seriatim.proto.v1.Task part, int at) {
     return new StoredMessage(
-        group(),
-        wire.getPartition(),
-        wire.getOffsets(at),
-        wire.getSequences(at),
-        wire.getToken().getRouteEpoch(),
-        Instant.ofEpochMilli(wire.getTimestampsMs(at)),
-        messageAt(index));
+        part.getGroup(),
+        part.getPartition(),
+        part.getOffsets(at),
+        part.getSequences(at),
+        part.getToken().getRouteEpoch(),
+        Instant.ofEpochMilli(part.getTimestampsMs(at)),
+        Message.fromWire(part.getMessages(at)));
+  }
+
+  static LeaseToken tokenOf(seriatim.proto.v1.Task part) {
+    FencingToken token = part.getToken();
+    return new LeaseToken(
+        token.getGeneration(), token.getRouteEpoch(), token.getEpoch(), token.getCounter());
   }
 
   private Message messageAt(int index) {
-    return Message.fromWire(wire.getMessages(first + index));
+    return wire.getPartsCount() > 0
+        ? stored(index).message()
+        : Message.fromWire(wire.getMessages(first + index));
   }
 
   /** It looks at the setting, so that the mistake shows with the first task, and not under load. */
@@ -322,7 +348,7 @@ public final class Task {
     }
   }
 
-  private static <T> T decode(Message message, Deserializer<T> deserializer) {
+  static <T> T decode(Message message, Deserializer<T> deserializer) {
     try {
       return message.decode(deserializer);
     } catch (SeriatimException error) {

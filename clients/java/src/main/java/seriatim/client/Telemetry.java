@@ -28,7 +28,10 @@ public interface Telemetry {
     return start.get();
   }
 
-  /** Surrounds a handler. It must call the handler once, and pass its exception on. */
+  /**
+   * Surrounds a handler. It must call the handler once, and pass its exception on. For a {@link
+   * Batch} of several groups, the task has all {@link Task#messages}, but no group and no token.
+   */
   default void process(Task task, Worker.Handler handler) throws Exception {
     handler.handle(task);
   }

@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 import seriatim.client.serde.Deserializer;
 
 /**
- * The settings of a worker whose handler gets the value of one message at a time.
+ * The settings of a worker whose handler gets the values of a topic.
  *
  * @param <T> the type of the topic's values
  */
@@ -65,5 +65,18 @@ public final class TypedWorkerBuilder<T> {
   public Worker start(Handler<? super T> handler) {
     Objects.requireNonNull(handler);
     return settings.start(task -> handler.handle(task, task.value(deserializer)));
+  }
+
+  /** Calls {@link #runBatch(int, Batch.Handler)} with a size of 1,000. */
+  public Worker runBatch(Batch.Handler<T> handler) {
+    return runBatch(Worker.BATCH_SIZE_DEFAULT, handler);
+  }
+
+  /**
+   * See {@link Worker.Builder#runBatch(int, Batch.Handler)}. A message with invalid bytes is
+   * rejected alone, and the handler never gets it.
+   */
+  public Worker runBatch(int size, Batch.Handler<T> handler) {
+    return settings.startBatches(size, message -> Task.decode(message, deserializer), handler);
   }
 }

@@ -97,6 +97,9 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
               || quietMs < SILENCE_MS_MAX && !isNodeSilent.getAsBoolean(),
           ErrorCode.PEER_UNREACHABLE,
           "the node is silent");
+      if (handlers.hasMetSteps && !state.isStopping()) {
+        state.stop(SILENCE_MS_MAX); // A broken stream would count as a failure of the messages.
+      }
       if (state.isStopping() && !stopSent) {
         outbox.stop();
         stopSent = true;

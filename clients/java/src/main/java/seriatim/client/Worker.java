@@ -5,6 +5,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import seriatim.proto.v1.WorkOpen;
 
 /**
@@ -12,6 +13,9 @@ import seriatim.proto.v1.WorkOpen;
  * again after it was handled, so a handler must be idempotent, or record its work as a step.
  */
 public final class Worker implements AutoCloseable {
+  static final int BATCH_SIZE_DEFAULT = 1_000;
+
+  private static final int BATCH_SIZE_MAX = 10_000;
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(30);
 
   private final WorkerState state;
@@ -164,9 +168,37 @@ public final class Worker implements AutoCloseable {
 
     /** Starts the worker. Its thread keeps the JVM alive, unless the caller is a daemon thread. */
     public Worker start(Handler handler) {
+      return start(open.build(), handler);
+    }
+
+    /** Calls {@link #runBatch(int, Batch.Handler)} with a size of 1,000. */
+    public Worker runBatch(Batch.Handler<Message> handler) {
+      return runBatch(BATCH_SIZE_DEFAULT, handler);
+    }
+
+    /**
+     * Starts a worker whose handler gets up to {@code size} messages of any groups, 1 to 10,000. It
+     * takes what has arrived, and never waits to fill a batch. The concurrency counts batches. The
+     * worker ends with an error if the subscription has steps.
+     */
+    public Worker runBatch(int size, Batch.Handler<Message> handler) {
+      return startBatches(size, message -> message, handler);
+    }
+
+    <T> Worker startBatches(int size, Function<Message, T> decode, Batch.Handler<T> handler) {
+      Objects.requireNonNull(handler);
+      Checks.requireArgument(
+          size >= 1 && size <= BATCH_SIZE_MAX, "the size of a batch is %d, not 1 to 10,000", size);
+      Checks.requireArgument(
+          open.getMessagesPerTask() <= 1, "runBatch has a size, so leave out messagesPerTask");
+      return start(
+          open.clone().setBatch(size).build(), task -> handler.handle(new Batch<>(task, decode)));
+    }
+
+    private Worker start(WorkOpen opening, Handler handler) {
       var settings =
           new WorkerSettings(
-              open.build(),
+              opening,
               Objects.requireNonNull(handler),
               executor,
               client.telemetry,

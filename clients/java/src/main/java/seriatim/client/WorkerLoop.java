@@ -46,6 +46,10 @@ final class WorkerLoop implements Runnable {
       while (!state.isStopping()) {
         attempt();
       }
+      Checks.require(
+          !handlers.hasMetSteps,
+          ErrorCode.INVALID_SUBSCRIPTION,
+          "a subscription with steps can't be handled in batches, so use start");
       ended.complete(null);
     } catch (InterruptedException | RuntimeException | Error error) {
       LogLines.write(Level.ERROR, "The worker of " + name + " has ended", error);

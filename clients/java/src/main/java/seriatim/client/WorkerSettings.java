@@ -1,6 +1,7 @@
 package seriatim.client;
 
 import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
 import seriatim.client.internal.Transport;
 import seriatim.proto.v1.WorkOpen;
 
@@ -30,6 +31,14 @@ record WorkerSettings(
 
   int concurrency() {
     return Math.max(1, open.getConcurrency());
+  }
+
+  boolean isBatch() {
+    return open.getBatch() > 0;
+  }
+
+  boolean isExecutorShutDown() {
+    return executor instanceof ExecutorService service && service.isShutdown();
   }
 
   int messagesPerTask() {

@@ -57,6 +57,18 @@ class OpenTelemetryTest extends WithFakeNode {
   }
 
   @Test
+  void givesABatchOneSpanWithoutAGroupOrAPartition() throws Exception {
+    client.worker("t", "s").runBatch(batch -> {});
+    var work = node.nextStream();
+    work.give(BatchTest.batch(1, "a").addParts(FakeNode.task(0, "b", 2).setPartition(1)));
+    work.next();
+    var attributes = TELEMETRY.getSpans().get(0).getAttributes();
+    assertEquals(3L, attributes.get(AttributeKey.longKey("messaging.batch.message_count")));
+    assertNull(attributes.get(AttributeKey.stringKey("messaging.seriatim.message.group")));
+    assertNull(attributes.get(AttributeKey.stringKey("messaging.destination.partition.id")));
+  }
+
+  @Test
   void endsTheSpanOfARefusedSendWithItsCode() {
     assertEquals(
         "MESSAGE_TOO_LARGE", refusal(() -> client.producer().send(request("x".repeat(1_000)))));

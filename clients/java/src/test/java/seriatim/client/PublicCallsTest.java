@@ -45,7 +45,7 @@ import seriatim.client.serde.Serializer;
 class PublicCallsTest extends WithFakeNode {
   /** Programs give these no options: the client fills them, or calls them. */
   private static final String OTHER_TYPES =
-      "Receipt|LeaseToken|FiredTimer|WorkerStatus|ErrorCode|SeriatimException|RejectException"
+      "Batch|BatchMessage|Receipt|LeaseToken|FiredTimer|WorkerStatus|ErrorCode|SeriatimException|RejectException"
           + "|.*Telemetry.*|SendObservation|OpenTelemetrySupport|SeriatimExtension|TestBroker";
 
   private static final String OTHER_CALLS =
@@ -304,6 +304,7 @@ class PublicCallsTest extends WithFakeNode {
     put(Supplier.class, () -> "x");
     put(Consumer.class, value -> {});
     put(LongConsumer.class, value -> {});
+    put(Batch.Handler.class, batch -> {});
     put(Worker.Handler.class, one -> {});
     put(TypedWorkerBuilder.Handler.class, (one, value) -> {});
   }

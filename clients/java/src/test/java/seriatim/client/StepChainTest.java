@@ -92,7 +92,7 @@ class StepChainTest extends WithFakeNode {
   @Test
   void sendsNoMoreResultsAtOnceThanNodesTake() {
     var requests = new ArrayList<WorkRequest>();
-    var outbox = new Outbox(requests::add, 1);
+    var outbox = new Outbox(requests::add, 1, true);
     for (int i = 0; i < 1_025; i++) {
       outbox.add(TaskResult.getDefaultInstance());
     }

@@ -233,7 +233,7 @@ class TaskTest extends WithFakeNode {
   @Test
   void sendsGatheredResultsTogetherButNoOversizedRequest() {
     var requests = new ArrayList<WorkRequest>();
-    var outbox = new Outbox(requests::add, 1);
+    var outbox = new Outbox(requests::add, 1, true);
     var large = Effects.newBuilder().setState(ByteString.copyFrom(new byte[2 << 20]));
     outbox.add(TaskResult.newBuilder().setTask(1).build());
     outbox.add(TaskResult.newBuilder().setTask(2).build());

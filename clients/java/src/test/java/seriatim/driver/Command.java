@@ -37,6 +37,7 @@ record Command(
     Place receipt,
     int concurrency,
     int messagesPerTask,
+    int batch,
     Long taskTimeoutMs,
     boolean ignoresCancel,
     boolean fast,

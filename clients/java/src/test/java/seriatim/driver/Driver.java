@@ -147,6 +147,11 @@ public final class Driver {
     if (command.taskTimeoutMs() != null) {
       settings.taskTimeout(Duration.ofMillis(command.taskTimeoutMs()));
     }
+    if (command.batch() > 0) {
+      var batches = new Batches();
+      worker = settings.runBatch(command.batch(), batches);
+      return worker.ended().thenApply(none -> Map.of("batches", batches.describe()));
+    }
     var handlers = new Handlers(command, finishes, producer);
     worker = settings.start(handlers);
     return worker.ended().thenApply(none -> Map.of("handled", List.copyOf(handlers.handled)));

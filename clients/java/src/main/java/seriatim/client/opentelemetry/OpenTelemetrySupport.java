@@ -175,7 +175,9 @@ public final class OpenTelemetrySupport implements Telemetry {
             builder, Conventions.ofOperation("process", task.topic(), task.subscription()), parent);
     StoredMessage first = stored.get(0);
     var place = new Receipt(first.partition(), first.offset(), first.sequence());
-    addPlace(timed.span, place, isSingle, !task.group().isEmpty());
+    if (stored.stream().allMatch(one -> one.partition() == first.partition())) {
+      addPlace(timed.span, place, isSingle, !task.group().isEmpty());
+    }
     return timed;
   }
 
