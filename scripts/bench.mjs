@@ -16,6 +16,7 @@ const BENCHMARKS = {
   growth: 'bench/growth.ts',
   history: 'bench/history/run.ts',
   ids: 'bench/ids/run.ts',
+  inbox: 'bench/inbox/run.ts',
   limits: 'bench/limits/run.ts',
   'one-address': 'bench/one-address.ts',
   outbox: 'bench/outbox/run.ts',

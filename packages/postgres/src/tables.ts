@@ -81,23 +81,3 @@ export function schemaSql(schema: string | undefined, table: string): string {
       where relname = ${quotedText(table)} and relnamespace = to_regnamespace(quote_ident(candidate)))
     order by place, candidate <> entry limit 1)`;
 }
-
-/**
- * One statement that runs `definitions` unless `table` exists. It then needs no right to create.
- * It fails if that table lacks `columns`, because it is somebody else's.
- */
-export function creation(table: string, columns: string, definitions: string): string {
-  // Another process may create the table while this one waits for the lock.
-  return `do ${quotedText(`
-begin
-  if to_regclass(${quotedText(table)}) is null then
-    perform pg_advisory_xact_lock(hashtextextended('seriatim: create tables', 0));
-    begin${definitions}
-    exception when duplicate_table then
-      if to_regclass(${quotedText(table)}) is null then raise; end if;
-    end;
-  end if;
-  perform ${columns} from ${table} limit 0;
-end
-`)};`;
-}

@@ -8,6 +8,7 @@ import { followPage } from './follow-page.ts';
 /** These pages need other programs, or the machine for themselves. */
 const FOLLOWED_ELSEWHERE: Readonly<Record<string, string>> = {
   'docs/build/postgres.md': 'test/always/manual/postgres-page.test.ts',
+  'docs/build/projections.md': 'test/always/manual/projections-page.test.ts',
   'docs/build/test.md': 'test/always/manual/test-page.proof.ts',
   'docs/clients/go.md': 'test/always/languages/go-client.proof.ts',
   'docs/clients/java.md': 'test/long/languages/java-guide.proof.ts',

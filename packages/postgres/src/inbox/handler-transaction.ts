@@ -19,7 +19,13 @@ export const ISOLATION: checks.Check<Isolation> = checks.choice(
   'serializable',
 );
 
-type Work = (transaction: Queryable, id: string) => Promise<unknown>;
+type Work = (transaction: Queryable, id: string, asked: unknown) => Promise<unknown>;
+
+interface Beginning {
+  readonly isolation: Isolation | undefined;
+  /** An expression whose value `work` gets. It shares the round trip of BEGIN. */
+  readonly question: string;
+}
 
 /** `outage` and `conflict` are no fault of the message. */
 type Outcome =
@@ -45,7 +51,8 @@ const LEAVE_THE_END = 'leave COMMIT and ROLLBACK to the inbox';
  * the inbox's row with half of its work. The server's error quotes the text.
  */
 const GUARD = `declare seriatim_guard cursor with hold for select current_setting('${LEAVE_THE_END}')`;
-const IDENTIFY = `select json_build_array(${TRANSACTION_ID}, ${TRANSACTION_KEY})::text as result, ${LIMIT_IDLE_TIME}`;
+const identify = (question: string): string =>
+  `select json_build_array(${TRANSACTION_ID}, ${TRANSACTION_KEY}, ${question})::text as result, ${LIMIT_IDLE_TIME}`;
 const COMMIT = 'close seriatim_guard; commit';
 
 const onSilence = throttledWarning('SERIATIM_INBOX', 'a handler waits for PostgreSQL');
@@ -60,10 +67,11 @@ export async function inHandlerTransaction(
   onOutage: (error: unknown) => void,
   work: Work,
   isolation?: Isolation,
+  question = 'null',
 ): Promise<unknown> {
   const borrower = { pool, signal, onSilence, watchdog: Watchdog.of(pool) };
   for (let attempts = 1; ; attempts++) {
-    const outcome = await attempt(borrower, isolation, work);
+    const outcome = await attempt(borrower, { isolation, question }, work);
     if (outcome.type === 'committed') return outcome.result;
     const { type, error } = outcome;
     if (type === 'failure' || signal.aborted) throw error;
@@ -77,7 +85,7 @@ export async function inHandlerTransaction(
 
 async function attempt(
   borrower: Borrower & { readonly signal: AbortSignal },
-  isolation: Isolation | undefined,
+  beginning: Beginning,
   work: Work,
 ): Promise<Outcome> {
   const { signal } = borrower;
@@ -93,8 +101,8 @@ async function attempt(
   const transaction = new GuardedTransaction(session, signal);
   try {
     signal.throwIfAborted();
-    const id = await untimed(signal, begin(session, isolation));
-    const result = await work(transaction.queryable, id).finally(() => transaction.end());
+    const [id, asked] = await untimed(signal, begin(session, beginning));
+    const result = await work(transaction.queryable, id, asked).finally(() => transaction.end());
     await commit(session);
     return { type: 'committed', result };
   } catch (error) {
@@ -107,13 +115,13 @@ async function attempt(
   }
 }
 
-/** Gives the transaction's id. It takes one round trip. */
-async function begin(session: Session, isolation: Isolation | undefined): Promise<string> {
+/** Gives the transaction's id, and the answer to the question. It takes one round trip. */
+async function begin(session: Session, { isolation, question }: Beginning): Promise<[string, unknown]> {
   const level = isolation === undefined ? '' : ` isolation level ${isolation}`;
-  const answers = await session.query(`begin${level}; ${GUARD}; ${IDENTIFY}`, []);
-  const [id, key] = jsonOf<[string, string]>((answers as unknown[]).at(-1));
+  const answers = await session.query(`begin${level}; ${GUARD}; ${identify(question)}`, []);
+  const [id, key, asked] = jsonOf<[string, string, unknown]>((answers as unknown[]).at(-1));
   session.transaction = key;
-  return id;
+  return [id, asked];
 }
 
 /** What the handler sees of a session. */
