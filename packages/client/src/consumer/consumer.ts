@@ -228,7 +228,10 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    *
    * `concurrency` and the time limits count calls. Throws INVALID_ARGUMENT with steps.
    */
-  run(handler: TaskHandler<Identified<ConsumedMessage>>, options: BatchOptions): Promise<void>;
+  run<Result>(
+    handler: TaskHandler<Identified<ConsumedMessage>, Result>,
+    options: BatchOptions,
+  ): Promise<void>;
   /**
    * Calls `handler` for each *task*: the next messages of one group, 1 to `messagesPerTask`.
    *
@@ -241,7 +244,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    *
    * `concurrency` and the time limits count tasks. All else is as for single messages.
    */
-  run(handler: TaskHandler<Identified<ConsumedMessage>>, options: TaskOptions): Promise<void>;
+  run<Result>(handler: TaskHandler<Identified<ConsumedMessage>, Result>, options: TaskOptions): Promise<void>;
   /**
    * Calls `handler` for each message: groups in parallel, and the messages of a group one after
    * another.

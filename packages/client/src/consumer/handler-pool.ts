@@ -27,7 +27,9 @@ import { unwrapped } from './wrapped-signals.ts';
 export type MessageHandler<Message = ConsumedMessage> = (message: Message) => unknown;
 
 /** Handles a task or a batch, which has at least one message. If it returns, all are acknowledged. */
-export type TaskHandler<Message = ConsumedMessage> = (messages: [Message, ...Message[]]) => unknown;
+export type TaskHandler<Message = ConsumedMessage, Result = unknown> = (
+  messages: [Message, ...Message[]],
+) => Result;
 
 /** How many tasks of one group are handled in a row before another group has its turn. */
 const TURN_TASKS = 64;

@@ -84,12 +84,12 @@ export class TypedConsumer<Value> {
    * Calls `handler` for each batch, as {@link Consumer.run} does. A message that does not fit the
    * schema never reaches the handler, and is rejected.
    */
-  run(handler: (messages: TypedTask<Value>) => unknown, options: BatchOptions): Promise<void>;
+  run<Result>(handler: (messages: TypedTask<Value>) => Result, options: BatchOptions): Promise<void>;
   /**
    * Calls `handler` for each task, as {@link Consumer.run} does. A task ends before a message that
    * does not fit the schema. That message is rejected after the handler has returned.
    */
-  run(handler: (messages: TypedTask<Value>) => unknown, options: TaskOptions): Promise<void>;
+  run<Result>(handler: (messages: TypedTask<Value>) => Result, options: TaskOptions): Promise<void>;
   /**
    * Calls `handler` for each message, as {@link Consumer.run} does. A message that does not fit the
    * schema never reaches the handler. It is rejected, and the schema's issues are the reason. If
