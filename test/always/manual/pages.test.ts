@@ -7,6 +7,7 @@ import { followPage } from './follow-page.ts';
 
 /** These pages need other programs, or the machine for themselves. */
 const FOLLOWED_ELSEWHERE: Readonly<Record<string, string>> = {
+  'docs/build/orms.md': 'test/long/postgres/orms/orms.test.ts',
   'docs/build/postgres.md': 'test/always/manual/postgres-page.test.ts',
   'docs/build/projections.md': 'test/always/manual/projections-page.test.ts',
   'docs/build/test.md': 'test/always/manual/test-page.proof.ts',

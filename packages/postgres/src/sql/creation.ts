@@ -6,7 +6,7 @@ const GRANTEE = "case grantee when 0 then 'public' else grantee::regrole::text e
 
 /** Turns to our own schema if the role may. That gets the rights of `public`, and its defaults. */
 const USE_OWN_SCHEMA = `
-      if seriatim_schema = 'public' then
+      if seriatim_schema in ('public', '${OWN_SCHEMA}') then
         if to_regnamespace('${OWN_SCHEMA}') is null and has_database_privilege(current_database(), 'create') then
           create schema ${OWN_SCHEMA};
           for seriatim_grant in
@@ -54,9 +54,9 @@ begin
       perform from pg_catalog.pg_am limit 0;
     end if;
     seriatim_schema := ${schemaSql(schema, table)};
-    if seriatim_schema is null then
+    if to_regnamespace(quote_ident(seriatim_schema)) is null then
       continue when seriatim_pass = 1;
-      ${schema === undefined ? `seriatim_schema := current_schema();${USE_OWN_SCHEMA}` : "seriatim_schema := 'public';"}
+      seriatim_schema := ${schema === undefined ? 'current_schema()' : quotedText(schema)};${schema === 'public' ? '' : USE_OWN_SCHEMA}
     end if;
     perform set_config('search_path', concat_ws(', ', quote_ident(seriatim_schema), 'pg_temp'), true)
       where has_schema_privilege(to_regnamespace(quote_ident(seriatim_schema)), 'usage');
