@@ -1,8 +1,9 @@
 /**
- * `npm run bench -- inbox [--rounds N] [--file FILE] [--changes N] [--compare CLONE]`: one worker
+ * `npm run bench -- inbox [--rounds N] [--file FILE] [--seconds N] [--compare CLONE]`: one worker
  * writes a backlog of file changes into an empty PostgreSQL that syncs its commits. An inbox that
  * takes single messages and one that takes batches take turns, on three nodes. With `--compare`, the
- * single messages go through that built clone's SDK. Each turn must leave the exact table.
+ * single messages go through that built clone's SDK. A turn ends with the backlog or after
+ * `--seconds`, and must leave the exact table for what it has applied.
  */
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -25,15 +26,15 @@ interface Contender {
 const { values } = parseArgs({
   options: {
     rounds: { type: 'string', default: '3' },
-    changes: { type: 'string', default: '1000000000' },
+    seconds: { type: 'string', default: '15' },
     file: { type: 'string' },
     compare: { type: 'string', default: repository },
   },
 });
-for (const name of ['rounds', 'changes'] as const)
+for (const name of ['rounds', 'seconds'] as const)
   if (!/^[1-9]\d*$/.test(values[name])) throw new Error(`--${name} needs a whole number above 0`);
 
-const changes = fileChanges(values.file).slice(0, Number(values.changes));
+const changes = fileChanges(values.file);
 const single: Contender = { name: 'single', env: { BUILD: resolve(values.compare), BATCH: '' }, rates: [] };
 const batch: Contender = { name: 'batch', env: { BUILD: repository, BATCH: '1000' }, rates: [] };
 
@@ -68,15 +69,20 @@ async function measure({ env }: Contender, subscription: string): Promise<number
     const worker = Program.node('bench/inbox/worker-main.ts', {
       ...env,
       CHANGES: `${changes.length}`,
+      TURN_SECONDS: values.seconds,
       DATABASE_URL: postgres.url,
       SERIATIM_ENDPOINTS: nodes.endpoints.join(),
       SUBSCRIPTION: subscription,
     });
     if ((await worker.ended) !== 0) throw new Error(`the worker has failed:\n${worker.stderr}`);
     for (const line of worker.complaints) console.error(line);
-    const wrong = wrongPaths(await readFiles(pool), changes);
+    const { applied, milliseconds } = JSON.parse(worker.stdout);
+    const files = await readFiles(pool);
+    const reached = changes.filter(({ group, seq }) => seq <= (files.get(group)?.history.length ?? 0));
+    if (reached.length !== applied) throw new Error(`the table has ${reached.length} of ${applied} changes`);
+    const wrong = wrongPaths(files, reached);
     if (wrong.length > 0) throw new Error(`${wrong.length} rows are wrong, such as ${wrong[0]}`);
-    return (changes.length * 1000) / Number(worker.stdout);
+    return (applied * 1000) / milliseconds;
   } finally {
     // The pool's connections may still be closing when the server ends.
     await pool.on('error', () => {}).end();

@@ -1,4 +1,7 @@
-/** Applies `CHANGES` messages through the inbox of the clone `BUILD`, and prints the milliseconds. */
+/**
+ * Applies `CHANGES` messages through the inbox of the clone `BUILD`, or as many as it can in
+ * `TURN_SECONDS`. It prints their number, and the milliseconds.
+ */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import pg from 'pg';
@@ -16,13 +19,14 @@ await pool.query(CREATE_FILES);
 const cluster = new Cluster({ endpoints: SERIATIM_ENDPOINTS.split(',') });
 const consumer = cluster.consumer({ topic: 'changes', subscription: SUBSCRIPTION });
 
-let left = Number(CHANGES);
+let applied = 0;
 function count(messages: number): void {
-  left -= messages;
+  applied += messages;
   // It waits for the last commit, and for the answers to all acknowledgements.
-  if (left <= 0) void consumer.close();
+  if (applied >= Number(CHANGES)) void consumer.close();
 }
 
+setTimeout(() => consumer.close(), Number(process.env['TURN_SECONDS']) * 1000).unref();
 const start = performance.now();
 if (BATCH === '') {
   await consumer.run(handled.handler((one, transaction) => applyOne(one, transaction).then(() => count(1))));
@@ -32,6 +36,6 @@ if (BATCH === '') {
     { batch: Number(BATCH) },
   );
 }
-console.log(performance.now() - start);
+console.log(JSON.stringify({ applied, milliseconds: performance.now() - start }));
 cluster.close();
 await pool.end();

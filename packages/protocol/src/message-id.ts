@@ -46,9 +46,13 @@ export function idMarkOf(
 
 function hashOf(...parts: readonly (string | number | Uint8Array)[]): string {
   const hash = createHash('sha256');
+  // Each update costs more than hashing its few bytes, so adjacent texts share one.
+  let text = '';
   for (const part of parts) {
-    if (typeof part === 'object') hash.update(`${part.length}:`).update(part);
-    else hash.update(`${Buffer.byteLength(`${part}`)}:${part}`);
+    if (typeof part === 'object') {
+      hash.update(`${text}${part.length}:`).update(part);
+      text = '';
+    } else text += `${Buffer.byteLength(`${part}`)}:${part}`;
   }
-  return hash.digest('hex').slice(0, ID_DIGITS);
+  return hash.update(text).digest('hex').slice(0, ID_DIGITS);
 }

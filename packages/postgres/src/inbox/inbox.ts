@@ -176,7 +176,8 @@ export class Inbox<Database extends Queryable = Queryable> {
 
   /**
    * Records messages of one topic and subscription in your own transaction, and gives those that
-   * are no repeats, in their order. Call it once, before the transaction takes other locks.
+   * are no repeats, in their order. Call it once, before the transaction takes other locks. If one
+   * of them fails or has to wait, roll back.
    */
   add<Message extends InboxMessage>(transaction: Queryable, messages: readonly Message[]): Promise<Message[]>;
   /**

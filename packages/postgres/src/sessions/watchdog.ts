@@ -115,6 +115,7 @@ export class Watchdog {
     const silent = new Map<Watched, Silence>();
     for (const [one, earlier] of this.#watched) {
       const progress = one.progress();
+      if (!this.#watched.has(one)) continue;
       const silence = earlier?.progress === progress ? earlier : { progress, since: now, missingSince: null };
       this.#watched.set(one, silence);
       if (one.isClosing || (progress !== null && now - silence.since >= SILENT_MILLISECONDS))

@@ -128,12 +128,16 @@ it('does not record a message that the handler rejects by a call, nor those behi
   expect(await booked()).toEqual([1, 2, 3, 4]);
 });
 
-it("postpones a whole batch in an outage, but not for the handler's own Postpone", async () => {
+it("leaves the search to the consumer after the handler's own Postpone", async () => {
+  const { handled } = await newInbox(await newPool());
+  const messages = fakes(3);
+  await expect(handled.handler<Message[]>(() => new Postpone('1s'))(messages)).rejects.toThrow(Postpone);
+  expect(messages.map(({ settled }) => settled)).toEqual([false, false, false]);
+});
+
+it('postpones a whole batch in an outage', async () => {
   const { pool, handled } = await newInbox(await newPool({ max: 1 }));
   const messages = fakes(3);
-  const postponing = handled.handler<Message[]>(() => new Postpone('1s'));
-  await expect(postponing(messages)).rejects.toThrow(Postpone);
-  expect(messages.map(({ settled }) => settled)).toEqual([false, false, false]);
   await pool.query('set default_transaction_read_only = on');
   await expect(handled.handler<Message[]>(book)(messages)).rejects.toThrow("can't write to PostgreSQL");
   expect(messages.map(({ settled }) => settled)).toEqual([true, true, true]);
