@@ -185,3 +185,15 @@ it("gives the relay's connection the password and the hooks of a subclass of Poo
   await eventually(async () => errors.length > 0 || (await broker.messages('orders')).length > 0);
   expect(errors).toEqual([]);
 });
+
+it('watches on if the pool ends while a handler waits for a place', async () => {
+  const { pool, handle, lock, sessions } = await newSite({ max: 1 });
+  await lock('booked');
+  const lease = new AbortController();
+  const aborted = [1, 2].map(() => handle(book, lease.signal).catch(() => 'rejected'));
+  await eventually(async () => (await sessions(IS_LOCKED)) === 1);
+  const ended = pool.end();
+  lease.abort();
+  await ended;
+  expect([await Promise.all(aborted), await sessions(IS_LOCKED)]).toEqual([['rejected', 'rejected'], 0]);
+});
