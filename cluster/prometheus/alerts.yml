@@ -574,3 +574,18 @@ groups:
         annotations:
           summary: The backup to {{ $labels.location }} is overdue.
           runbook_url: docs/operating/runbooks/disks.md#32-a-backup-is-overdue
+
+      # The node has waited for a minute already. One that is cut off hears no report, so most decide.
+      - alert: SeriatimPostgresOutboxLate
+        expr: avg by (job, outbox, id, cause) (seriatim_postgres_outbox_late) > 0.5
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            PostgreSQL outbox {{ $labels.outbox }} ({{ $labels.id }})
+            {{ if eq $labels.cause "no-relay" }}has no relay that reports
+            {{- else if eq $labels.cause "no-database" }}has a relay that can't use its database
+            {{- else if eq $labels.cause "stopped-group" }}has a stopped group
+            {{- else }}is behind{{ end }}.
+          description: "`seriatim doctor` has the details, and says what to do."
+          runbook_url: docs/operating/runbooks/topics.md#35-a-postgresql-outbox-is-late

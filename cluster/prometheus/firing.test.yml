@@ -769,3 +769,53 @@ tests:
               summary: The backup to s3://b/shop is overdue.
               runbook_url: docs/operating/runbooks/disks.md#32-a-backup-is-overdue
       - { alertname: SeriatimBackupOverdue, eval_time: 13m, exp_alerts: [] }
+
+  - name: PostgreSQL outboxes with each cause, a node that is cut off, and a short delay
+    interval: 1m
+    input_series:
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="1", outbox="a", id="0a", cause="stopped-group"}'
+        values: "0x2 1x4 0x3"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="2", outbox="a", id="0a", cause="stopped-group"}'
+        values: "0x2 1x4 0x3"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="3", outbox="a", id="0a", cause="stopped-group"}'
+        values: "0x11"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="1", outbox="a", id="0a", cause="no-relay"}'
+        values: "0x11"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="2", outbox="a", id="0a", cause="no-relay"}'
+        values: "0x11"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="3", outbox="a", id="0a", cause="no-relay"}'
+        values: "1x11"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="1", outbox="b", id="0b", cause="no-relay"}'
+        values: "0x2 1x4 stale"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="1", outbox="c", id="0c", cause="no-database"}'
+        values: "0x2 1x4 0x3"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="1", outbox="d", id="0d", cause="slow"}'
+        values: "0x2 1x4 0x3"
+      - series: 'seriatim_postgres_outbox_late{job="seriatim", instance="1", outbox="f", id="0f", cause="slow"}'
+        values: "0 0 1 0x8"
+    alert_rule_test:
+      - { alertname: SeriatimPostgresOutboxLate, eval_time: 2m, exp_alerts: [] }
+      - alertname: SeriatimPostgresOutboxLate
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, outbox: a, id: 0a, cause: stopped-group }
+            exp_annotations:
+              summary: PostgreSQL outbox a (0a) has a stopped group.
+              description: "`seriatim doctor` has the details, and says what to do."
+              runbook_url: docs/operating/runbooks/topics.md#35-a-postgresql-outbox-is-late
+          - exp_labels: { severity: warning, job: seriatim, outbox: b, id: 0b, cause: no-relay }
+            exp_annotations:
+              summary: PostgreSQL outbox b (0b) has no relay that reports.
+              description: "`seriatim doctor` has the details, and says what to do."
+              runbook_url: docs/operating/runbooks/topics.md#35-a-postgresql-outbox-is-late
+          - exp_labels: { severity: warning, job: seriatim, outbox: c, id: 0c, cause: no-database }
+            exp_annotations:
+              summary: PostgreSQL outbox c (0c) has a relay that can't use its database.
+              description: "`seriatim doctor` has the details, and says what to do."
+              runbook_url: docs/operating/runbooks/topics.md#35-a-postgresql-outbox-is-late
+          - exp_labels: { severity: warning, job: seriatim, outbox: d, id: 0d, cause: slow }
+            exp_annotations:
+              summary: PostgreSQL outbox d (0d) is behind.
+              description: "`seriatim doctor` has the details, and says what to do."
+              runbook_url: docs/operating/runbooks/topics.md#35-a-postgresql-outbox-is-late
+      - { alertname: SeriatimPostgresOutboxLate, eval_time: 9m, exp_alerts: [] }

@@ -32,7 +32,7 @@ import { root as repository } from '../lib/prepare.mjs';
 
 /** Each client has its own code for these services and calls, or does not need them. */
 const NOT_WRAPPED = new Set([
-  ...['Workers', 'Testing', 'Backup', 'BackupWatch'],
+  ...['Workers', 'Testing', 'Backup', 'BackupWatch', 'OutboxWatch'],
   ...['InitProducer', 'OpenWriter', 'OrderedProduce', 'OrderedProduceStream', 'Produce', 'Fetch'],
   ...['Consume', 'Call', 'AwaitReplies', 'AwaitRepliesStream', 'ListSteps', 'GetTrend', 'MergeStates'],
   'SearchGroups',

@@ -2726,6 +2726,347 @@ func (x *RecordedReply) GetRefused() bool {
 	return false
 }
 
+// Each text in a report can have 256 characters.
+type ReportOutboxRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// For people. Everybody with valid credentials can see it.
+	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// A secret of the database's users. The outbox's id is a hash of it and the name. Empty: the
+	// relay has never reached its database.
+	Key string `protobuf:"bytes,2,opt,name=key,proto3" json:"key,omitempty"`
+	// Absent: the relay can't use its database.
+	Backlog *OutboxBacklog `protobuf:"bytes,3,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	// Without a backlog: the code of the database's error, if it has one.
+	ErrorCode     string `protobuf:"bytes,4,opt,name=error_code,json=errorCode,proto3" json:"error_code,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportOutboxRequest) Reset() {
+	*x = ReportOutboxRequest{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportOutboxRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportOutboxRequest) ProtoMessage() {}
+
+func (x *ReportOutboxRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportOutboxRequest.ProtoReflect.Descriptor instead.
+func (*ReportOutboxRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *ReportOutboxRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ReportOutboxRequest) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *ReportOutboxRequest) GetBacklog() *OutboxBacklog {
+	if x != nil {
+		return x.Backlog
+	}
+	return nil
+}
+
+func (x *ReportOutboxRequest) GetErrorCode() string {
+	if x != nil {
+		return x.ErrorCode
+	}
+	return ""
+}
+
+// What a relay has found in a sample of the table.
+type OutboxBacklog struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The age of the oldest message; 0 if none waits.
+	OldestMs uint64 `protobuf:"varint,1,opt,name=oldest_ms,json=oldestMs,proto3" json:"oldest_ms,omitempty"`
+	// Up to 3, each of another topic.
+	Stops         []*OutboxStop `protobuf:"bytes,2,rep,name=stops,proto3" json:"stops,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxBacklog) Reset() {
+	*x = OutboxBacklog{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxBacklog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxBacklog) ProtoMessage() {}
+
+func (x *OutboxBacklog) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxBacklog.ProtoReflect.Descriptor instead.
+func (*OutboxBacklog) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *OutboxBacklog) GetOldestMs() uint64 {
+	if x != nil {
+		return x.OldestMs
+	}
+	return 0
+}
+
+func (x *OutboxBacklog) GetStops() []*OutboxStop {
+	if x != nil {
+		return x.Stops
+	}
+	return nil
+}
+
+// The stopped group of a topic that has waited longest.
+type OutboxStop struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	Group string                 `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
+	// The row that stops it, the code of its last error, and its age.
+	MessageId string `protobuf:"bytes,3,opt,name=message_id,json=messageId,proto3" json:"message_id,omitempty"`
+	Code      string `protobuf:"bytes,4,opt,name=code,proto3" json:"code,omitempty"`
+	WaitedMs  uint64 `protobuf:"varint,5,opt,name=waited_ms,json=waitedMs,proto3" json:"waited_ms,omitempty"`
+	// At least so many groups of the topic are stopped.
+	Groups        uint32 `protobuf:"varint,6,opt,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *OutboxStop) Reset() {
+	*x = OutboxStop{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *OutboxStop) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*OutboxStop) ProtoMessage() {}
+
+func (x *OutboxStop) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use OutboxStop.ProtoReflect.Descriptor instead.
+func (*OutboxStop) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *OutboxStop) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *OutboxStop) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *OutboxStop) GetMessageId() string {
+	if x != nil {
+		return x.MessageId
+	}
+	return ""
+}
+
+func (x *OutboxStop) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *OutboxStop) GetWaitedMs() uint64 {
+	if x != nil {
+		return x.WaitedMs
+	}
+	return 0
+}
+
+func (x *OutboxStop) GetGroups() uint32 {
+	if x != nil {
+		return x.Groups
+	}
+	return 0
+}
+
+type ReportOutboxResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportOutboxResponse) Reset() {
+	*x = ReportOutboxResponse{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportOutboxResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportOutboxResponse) ProtoMessage() {}
+
+func (x *ReportOutboxResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportOutboxResponse.ProtoReflect.Descriptor instead.
+func (*ReportOutboxResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{37}
+}
+
+type ForgetOutboxRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in the outbox's findings and metrics.
+	Id            string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetOutboxRequest) Reset() {
+	*x = ForgetOutboxRequest{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetOutboxRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetOutboxRequest) ProtoMessage() {}
+
+func (x *ForgetOutboxRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetOutboxRequest.ProtoReflect.Descriptor instead.
+func (*ForgetOutboxRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *ForgetOutboxRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+type ForgetOutboxResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Existed       bool                   `protobuf:"varint,1,opt,name=existed,proto3" json:"existed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ForgetOutboxResponse) Reset() {
+	*x = ForgetOutboxResponse{}
+	mi := &file_seriatim_v1_desk_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ForgetOutboxResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ForgetOutboxResponse) ProtoMessage() {}
+
+func (x *ForgetOutboxResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_desk_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ForgetOutboxResponse.ProtoReflect.Descriptor instead.
+func (*ForgetOutboxResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_desk_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *ForgetOutboxResponse) GetExisted() bool {
+	if x != nil {
+		return x.Existed
+	}
+	return false
+}
+
 var File_seriatim_v1_desk_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_desk_proto_rawDesc = "" +
@@ -2962,7 +3303,30 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\rRecordedReply\x12\x1a\n" +
 	"\bsequence\x18\x01 \x01(\x04R\bsequence\x12*\n" +
 	"\x05value\x18\x02 \x01(\v2\x14.seriatim.v1.ExcerptR\x05value\x12\x18\n" +
-	"\arefused\x18\x03 \x01(\bR\arefused2\xcb\x06\n" +
+	"\arefused\x18\x03 \x01(\bR\arefused\"\x90\x01\n" +
+	"\x13ReportOutboxRequest\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
+	"\x03key\x18\x02 \x01(\tR\x03key\x124\n" +
+	"\abacklog\x18\x03 \x01(\v2\x1a.seriatim.v1.OutboxBacklogR\abacklog\x12\x1d\n" +
+	"\n" +
+	"error_code\x18\x04 \x01(\tR\terrorCode\"[\n" +
+	"\rOutboxBacklog\x12\x1b\n" +
+	"\toldest_ms\x18\x01 \x01(\x04R\boldestMs\x12-\n" +
+	"\x05stops\x18\x02 \x03(\v2\x17.seriatim.v1.OutboxStopR\x05stops\"\xa0\x01\n" +
+	"\n" +
+	"OutboxStop\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x14\n" +
+	"\x05group\x18\x02 \x01(\tR\x05group\x12\x1d\n" +
+	"\n" +
+	"message_id\x18\x03 \x01(\tR\tmessageId\x12\x12\n" +
+	"\x04code\x18\x04 \x01(\tR\x04code\x12\x1b\n" +
+	"\twaited_ms\x18\x05 \x01(\x04R\bwaitedMs\x12\x16\n" +
+	"\x06groups\x18\x06 \x01(\rR\x06groups\"\x16\n" +
+	"\x14ReportOutboxResponse\"%\n" +
+	"\x13ForgetOutboxRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"0\n" +
+	"\x14ForgetOutboxResponse\x12\x18\n" +
+	"\aexisted\x18\x01 \x01(\bR\aexisted2\xcb\x06\n" +
 	"\x04Desk\x12P\n" +
 	"\vGetOverview\x12\x1f.seriatim.v1.GetOverviewRequest\x1a .seriatim.v1.GetOverviewResponse\x12X\n" +
 	"\rWatchOverview\x12!.seriatim.v1.WatchOverviewRequest\x1a\".seriatim.v1.WatchOverviewResponse0\x01\x12G\n" +
@@ -2974,7 +3338,10 @@ const file_seriatim_v1_desk_proto_rawDesc = "" +
 	"\n" +
 	"FindOffset\x12\x1e.seriatim.v1.FindOffsetRequest\x1a\x1f.seriatim.v1.FindOffsetResponse\x12_\n" +
 	"\x10PreviewRetention\x12$.seriatim.v1.PreviewRetentionRequest\x1a%.seriatim.v1.PreviewRetentionResponse\x12J\n" +
-	"\tListSteps\x12\x1d.seriatim.v1.ListStepsRequest\x1a\x1e.seriatim.v1.ListStepsResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\tListSteps\x12\x1d.seriatim.v1.ListStepsRequest\x1a\x1e.seriatim.v1.ListStepsResponse2\xb7\x01\n" +
+	"\vOutboxWatch\x12S\n" +
+	"\fReportOutbox\x12 .seriatim.v1.ReportOutboxRequest\x1a!.seriatim.v1.ReportOutboxResponse\x12S\n" +
+	"\fForgetOutbox\x12 .seriatim.v1.ForgetOutboxRequest\x1a!.seriatim.v1.ForgetOutboxResponseB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_desk_proto_rawDescOnce sync.Once
@@ -2988,7 +3355,7 @@ func file_seriatim_v1_desk_proto_rawDescGZIP() []byte {
 	return file_seriatim_v1_desk_proto_rawDescData
 }
 
-var file_seriatim_v1_desk_proto_msgTypes = make([]protoimpl.MessageInfo, 34)
+var file_seriatim_v1_desk_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_seriatim_v1_desk_proto_goTypes = []any{
 	(*GetOverviewRequest)(nil),       // 0: seriatim.v1.GetOverviewRequest
 	(*GetOverviewResponse)(nil),      // 1: seriatim.v1.GetOverviewResponse
@@ -3024,8 +3391,14 @@ var file_seriatim_v1_desk_proto_goTypes = []any{
 	(*RecordedEmit)(nil),             // 31: seriatim.v1.RecordedEmit
 	(*RecordedTimer)(nil),            // 32: seriatim.v1.RecordedTimer
 	(*RecordedReply)(nil),            // 33: seriatim.v1.RecordedReply
-	(GroupResolution)(0),             // 34: seriatim.v1.GroupResolution
-	(*Message)(nil),                  // 35: seriatim.v1.Message
+	(*ReportOutboxRequest)(nil),      // 34: seriatim.v1.ReportOutboxRequest
+	(*OutboxBacklog)(nil),            // 35: seriatim.v1.OutboxBacklog
+	(*OutboxStop)(nil),               // 36: seriatim.v1.OutboxStop
+	(*ReportOutboxResponse)(nil),     // 37: seriatim.v1.ReportOutboxResponse
+	(*ForgetOutboxRequest)(nil),      // 38: seriatim.v1.ForgetOutboxRequest
+	(*ForgetOutboxResponse)(nil),     // 39: seriatim.v1.ForgetOutboxResponse
+	(GroupResolution)(0),             // 40: seriatim.v1.GroupResolution
+	(*Message)(nil),                  // 41: seriatim.v1.Message
 }
 var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	4,  // 0: seriatim.v1.GetOverviewResponse.overview:type_name -> seriatim.v1.Overview
@@ -3039,12 +3412,12 @@ var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	5,  // 8: seriatim.v1.Overview.notes:type_name -> seriatim.v1.Finding
 	9,  // 9: seriatim.v1.Overview.retrying_causes:type_name -> seriatim.v1.Cause
 	12, // 10: seriatim.v1.GetTrendResponse.points:type_name -> seriatim.v1.TrendPoint
-	34, // 11: seriatim.v1.PreviewRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	34, // 12: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	35, // 13: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
+	40, // 11: seriatim.v1.PreviewRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	40, // 12: seriatim.v1.StartRepairRequest.resolution:type_name -> seriatim.v1.GroupResolution
+	41, // 13: seriatim.v1.StartRepairRequest.replacement:type_name -> seriatim.v1.Message
 	21, // 14: seriatim.v1.StartRepairResponse.repair:type_name -> seriatim.v1.RepairInfo
 	21, // 15: seriatim.v1.ListRepairsResponse.repairs:type_name -> seriatim.v1.RepairInfo
-	34, // 16: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
+	40, // 16: seriatim.v1.RepairInfo.resolution:type_name -> seriatim.v1.GroupResolution
 	26, // 17: seriatim.v1.PreviewRetentionResponse.unsettled:type_name -> seriatim.v1.UnsettledMessages
 	29, // 18: seriatim.v1.ListStepsResponse.records:type_name -> seriatim.v1.StepRecord
 	30, // 19: seriatim.v1.StepRecord.state:type_name -> seriatim.v1.Excerpt
@@ -3055,31 +3428,37 @@ var file_seriatim_v1_desk_proto_depIdxs = []int32{
 	30, // 24: seriatim.v1.RecordedEmit.value:type_name -> seriatim.v1.Excerpt
 	30, // 25: seriatim.v1.RecordedTimer.value:type_name -> seriatim.v1.Excerpt
 	30, // 26: seriatim.v1.RecordedReply.value:type_name -> seriatim.v1.Excerpt
-	0,  // 27: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
-	2,  // 28: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
-	10, // 29: seriatim.v1.Desk.GetTrend:input_type -> seriatim.v1.GetTrendRequest
-	13, // 30: seriatim.v1.Desk.PreviewRepair:input_type -> seriatim.v1.PreviewRepairRequest
-	15, // 31: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
-	17, // 32: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
-	19, // 33: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
-	22, // 34: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
-	24, // 35: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
-	27, // 36: seriatim.v1.Desk.ListSteps:input_type -> seriatim.v1.ListStepsRequest
-	1,  // 37: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
-	3,  // 38: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
-	11, // 39: seriatim.v1.Desk.GetTrend:output_type -> seriatim.v1.GetTrendResponse
-	14, // 40: seriatim.v1.Desk.PreviewRepair:output_type -> seriatim.v1.PreviewRepairResponse
-	16, // 41: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
-	18, // 42: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
-	20, // 43: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
-	23, // 44: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
-	25, // 45: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
-	28, // 46: seriatim.v1.Desk.ListSteps:output_type -> seriatim.v1.ListStepsResponse
-	37, // [37:47] is the sub-list for method output_type
-	27, // [27:37] is the sub-list for method input_type
-	27, // [27:27] is the sub-list for extension type_name
-	27, // [27:27] is the sub-list for extension extendee
-	0,  // [0:27] is the sub-list for field type_name
+	35, // 27: seriatim.v1.ReportOutboxRequest.backlog:type_name -> seriatim.v1.OutboxBacklog
+	36, // 28: seriatim.v1.OutboxBacklog.stops:type_name -> seriatim.v1.OutboxStop
+	0,  // 29: seriatim.v1.Desk.GetOverview:input_type -> seriatim.v1.GetOverviewRequest
+	2,  // 30: seriatim.v1.Desk.WatchOverview:input_type -> seriatim.v1.WatchOverviewRequest
+	10, // 31: seriatim.v1.Desk.GetTrend:input_type -> seriatim.v1.GetTrendRequest
+	13, // 32: seriatim.v1.Desk.PreviewRepair:input_type -> seriatim.v1.PreviewRepairRequest
+	15, // 33: seriatim.v1.Desk.StartRepair:input_type -> seriatim.v1.StartRepairRequest
+	17, // 34: seriatim.v1.Desk.ControlRepair:input_type -> seriatim.v1.ControlRepairRequest
+	19, // 35: seriatim.v1.Desk.ListRepairs:input_type -> seriatim.v1.ListRepairsRequest
+	22, // 36: seriatim.v1.Desk.FindOffset:input_type -> seriatim.v1.FindOffsetRequest
+	24, // 37: seriatim.v1.Desk.PreviewRetention:input_type -> seriatim.v1.PreviewRetentionRequest
+	27, // 38: seriatim.v1.Desk.ListSteps:input_type -> seriatim.v1.ListStepsRequest
+	34, // 39: seriatim.v1.OutboxWatch.ReportOutbox:input_type -> seriatim.v1.ReportOutboxRequest
+	38, // 40: seriatim.v1.OutboxWatch.ForgetOutbox:input_type -> seriatim.v1.ForgetOutboxRequest
+	1,  // 41: seriatim.v1.Desk.GetOverview:output_type -> seriatim.v1.GetOverviewResponse
+	3,  // 42: seriatim.v1.Desk.WatchOverview:output_type -> seriatim.v1.WatchOverviewResponse
+	11, // 43: seriatim.v1.Desk.GetTrend:output_type -> seriatim.v1.GetTrendResponse
+	14, // 44: seriatim.v1.Desk.PreviewRepair:output_type -> seriatim.v1.PreviewRepairResponse
+	16, // 45: seriatim.v1.Desk.StartRepair:output_type -> seriatim.v1.StartRepairResponse
+	18, // 46: seriatim.v1.Desk.ControlRepair:output_type -> seriatim.v1.ControlRepairResponse
+	20, // 47: seriatim.v1.Desk.ListRepairs:output_type -> seriatim.v1.ListRepairsResponse
+	23, // 48: seriatim.v1.Desk.FindOffset:output_type -> seriatim.v1.FindOffsetResponse
+	25, // 49: seriatim.v1.Desk.PreviewRetention:output_type -> seriatim.v1.PreviewRetentionResponse
+	28, // 50: seriatim.v1.Desk.ListSteps:output_type -> seriatim.v1.ListStepsResponse
+	37, // 51: seriatim.v1.OutboxWatch.ReportOutbox:output_type -> seriatim.v1.ReportOutboxResponse
+	39, // 52: seriatim.v1.OutboxWatch.ForgetOutbox:output_type -> seriatim.v1.ForgetOutboxResponse
+	41, // [41:53] is the sub-list for method output_type
+	29, // [29:41] is the sub-list for method input_type
+	29, // [29:29] is the sub-list for extension type_name
+	29, // [29:29] is the sub-list for extension extendee
+	0,  // [0:29] is the sub-list for field type_name
 }
 
 func init() { file_seriatim_v1_desk_proto_init() }
@@ -3095,9 +3474,9 @@ func file_seriatim_v1_desk_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_desk_proto_rawDesc), len(file_seriatim_v1_desk_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   34,
+			NumMessages:   40,
 			NumExtensions: 0,
-			NumServices:   1,
+			NumServices:   2,
 		},
 		GoTypes:           file_seriatim_v1_desk_proto_goTypes,
 		DependencyIndexes: file_seriatim_v1_desk_proto_depIdxs,

@@ -524,3 +524,155 @@ var Desk_ServiceDesc = grpc.ServiceDesc{
 	},
 	Metadata: "seriatim/v1/desk.proto",
 }
+
+const (
+	OutboxWatch_ReportOutbox_FullMethodName = "/seriatim.v1.OutboxWatch/ReportOutbox"
+	OutboxWatch_ForgetOutbox_FullMethodName = "/seriatim.v1.OutboxWatch/ForgetOutbox"
+)
+
+// OutboxWatchClient is the client API for OutboxWatch service.
+//
+// For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
+//
+// The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+// their messages are late. Below feature level 11, both calls succeed and change nothing.
+type OutboxWatchClient interface {
+	// A relay calls this every 10 s. It needs `produce` on any topic. Refuses with INVALID_REQUEST
+	// beyond 64 outboxes of one identity, or 512 in all.
+	ReportOutbox(ctx context.Context, in *ReportOutboxRequest, opts ...grpc.CallOption) (*ReportOutboxResponse, error)
+	// Ends the watch on an outbox until its next report. It needs `admin:*`.
+	ForgetOutbox(ctx context.Context, in *ForgetOutboxRequest, opts ...grpc.CallOption) (*ForgetOutboxResponse, error)
+}
+
+type outboxWatchClient struct {
+	cc grpc.ClientConnInterface
+}
+
+func NewOutboxWatchClient(cc grpc.ClientConnInterface) OutboxWatchClient {
+	return &outboxWatchClient{cc}
+}
+
+func (c *outboxWatchClient) ReportOutbox(ctx context.Context, in *ReportOutboxRequest, opts ...grpc.CallOption) (*ReportOutboxResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ReportOutboxResponse)
+	err := c.cc.Invoke(ctx, OutboxWatch_ReportOutbox_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *outboxWatchClient) ForgetOutbox(ctx context.Context, in *ForgetOutboxRequest, opts ...grpc.CallOption) (*ForgetOutboxResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ForgetOutboxResponse)
+	err := c.cc.Invoke(ctx, OutboxWatch_ForgetOutbox_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+// OutboxWatchServer is the server API for OutboxWatch service.
+// All implementations must embed UnimplementedOutboxWatchServer
+// for forward compatibility.
+//
+// The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+// their messages are late. Below feature level 11, both calls succeed and change nothing.
+type OutboxWatchServer interface {
+	// A relay calls this every 10 s. It needs `produce` on any topic. Refuses with INVALID_REQUEST
+	// beyond 64 outboxes of one identity, or 512 in all.
+	ReportOutbox(context.Context, *ReportOutboxRequest) (*ReportOutboxResponse, error)
+	// Ends the watch on an outbox until its next report. It needs `admin:*`.
+	ForgetOutbox(context.Context, *ForgetOutboxRequest) (*ForgetOutboxResponse, error)
+	mustEmbedUnimplementedOutboxWatchServer()
+}
+
+// UnimplementedOutboxWatchServer must be embedded to have
+// forward compatible implementations.
+//
+// NOTE: this should be embedded by value instead of pointer to avoid a nil
+// pointer dereference when methods are called.
+type UnimplementedOutboxWatchServer struct{}
+
+func (UnimplementedOutboxWatchServer) ReportOutbox(context.Context, *ReportOutboxRequest) (*ReportOutboxResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ReportOutbox not implemented")
+}
+func (UnimplementedOutboxWatchServer) ForgetOutbox(context.Context, *ForgetOutboxRequest) (*ForgetOutboxResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ForgetOutbox not implemented")
+}
+func (UnimplementedOutboxWatchServer) mustEmbedUnimplementedOutboxWatchServer() {}
+func (UnimplementedOutboxWatchServer) testEmbeddedByValue()                     {}
+
+// UnsafeOutboxWatchServer may be embedded to opt out of forward compatibility for this service.
+// Use of this interface is not recommended, as added methods to OutboxWatchServer will
+// result in compilation errors.
+type UnsafeOutboxWatchServer interface {
+	mustEmbedUnimplementedOutboxWatchServer()
+}
+
+func RegisterOutboxWatchServer(s grpc.ServiceRegistrar, srv OutboxWatchServer) {
+	// If the following call panics, it indicates UnimplementedOutboxWatchServer was
+	// embedded by pointer and is nil.  This will cause panics if an
+	// unimplemented method is ever invoked, so we test this at initialization
+	// time to prevent it from happening at runtime later due to I/O.
+	if t, ok := srv.(interface{ testEmbeddedByValue() }); ok {
+		t.testEmbeddedByValue()
+	}
+	s.RegisterService(&OutboxWatch_ServiceDesc, srv)
+}
+
+func _OutboxWatch_ReportOutbox_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ReportOutboxRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OutboxWatchServer).ReportOutbox(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: OutboxWatch_ReportOutbox_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OutboxWatchServer).ReportOutbox(ctx, req.(*ReportOutboxRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _OutboxWatch_ForgetOutbox_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ForgetOutboxRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(OutboxWatchServer).ForgetOutbox(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: OutboxWatch_ForgetOutbox_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(OutboxWatchServer).ForgetOutbox(ctx, req.(*ForgetOutboxRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+// OutboxWatch_ServiceDesc is the grpc.ServiceDesc for OutboxWatch service.
+// It's only intended for direct use with grpc.RegisterService,
+// and not to be introspected or modified (even as a copy)
+var OutboxWatch_ServiceDesc = grpc.ServiceDesc{
+	ServiceName: "seriatim.v1.OutboxWatch",
+	HandlerType: (*OutboxWatchServer)(nil),
+	Methods: []grpc.MethodDesc{
+		{
+			MethodName: "ReportOutbox",
+			Handler:    _OutboxWatch_ReportOutbox_Handler,
+		},
+		{
+			MethodName: "ForgetOutbox",
+			Handler:    _OutboxWatch_ForgetOutbox_Handler,
+		},
+	},
+	Streams:  []grpc.StreamDesc{},
+	Metadata: "seriatim/v1/desk.proto",
+}

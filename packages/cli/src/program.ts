@@ -13,6 +13,7 @@ import { addCompletion } from './syntax/completion.ts';
 import { addGroupCommands, addRepairCommands } from './syntax/group-syntax.ts';
 import { configureHelp } from './syntax/help.ts';
 import { addMessageCommands } from './syntax/message-syntax.ts';
+import { addOutboxCommands } from './syntax/outbox-syntax.ts';
 import { addRouteCommands } from './syntax/route-syntax.ts';
 import { addSqsCommand } from './syntax/sqs-syntax.ts';
 import { addSubscriptionCommands } from './syntax/subscription-syntax.ts';
@@ -90,6 +91,7 @@ export function program(terminal: Terminal, onFailure: () => void): Command {
   addGroupCommands(line);
   addTimerCommands(line);
   addRepairCommands(line);
+  addOutboxCommands(line);
   addBackupCommands(line);
   addRouteCommands(line);
   addAccessCommands(line);

@@ -190,4 +190,7 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   // The audit log has each run already, as TakeCut.
   ReportBackup: action(backupRight, { audited: false }),
   ExpectBackups: action(clusterAdmin),
+
+  ReportOutbox: action(() => need(null, 'produce'), { audited: false }),
+  ForgetOutbox: action(clusterAdmin),
 };

@@ -18,6 +18,7 @@ import { finishUpgrade } from './admin/finish-upgrade.ts';
 import { searchGroups } from './admin/group-search.ts';
 import { GROUP_HANDLERS, parkedGroups } from './admin/groups.ts';
 import { MOVE_HANDLERS } from './admin/operations.ts';
+import { OUTBOX_WATCH_HANDLERS } from './admin/outbox-watch.ts';
 import { maySee, OverviewService } from './admin/overview-service.ts';
 import { listRepairs, REPAIR_HANDLERS } from './admin/repairs.ts';
 import { previewRetention, RETENTION_PREVIEW } from './admin/retention-preview.ts';
@@ -204,6 +205,9 @@ const HANDLERS: Handlers<
 
   // The service BackupWatch.
   ...BACKUP_WATCH_HANDLERS,
+
+  // The service OutboxWatch.
+  ...OUTBOX_WATCH_HANDLERS,
 
   // The service Access.
   CreateIdentity: ({ access }, request, deadline) => access.create(request, deadline).then(() => ({})),

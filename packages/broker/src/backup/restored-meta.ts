@@ -90,6 +90,8 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
     notes.push(
       `The old cluster expected backups to ${location}. This one expects none until you schedule them.`,
     );
+  if (old.relays.length > 0)
+    notes.push('The old cluster watched PostgreSQL outboxes. This one watches each from its next report on.');
   tables.generationOffset = old.generationOffset;
   tables.isRestored = true;
   if (old.featureLevel > FLOOR_LEVEL) tables.restoredLevel = old.featureLevel;

@@ -14,6 +14,7 @@ export * from './commands/members.ts';
 export * from './commands/missed-deletions.ts';
 export { groupsMoved, moveGroups, renewMove } from './commands/moves.ts';
 export * from './commands/nodes.ts';
+export * from './commands/relays.ts';
 export * from './commands/repairs.ts';
 export * from './commands/routes.ts';
 export {

@@ -109,6 +109,7 @@ function documentOf(tables: MetaTables, applied: Index) {
     repairs: [...tables.repairs.values()],
     missedDeletions: tables.missedDeletions.size === 0 ? undefined : [...tables.missedDeletions],
     backups: tables.backups.length === 0 ? undefined : tables.backups,
+    relays: tables.relays.length === 0 ? undefined : tables.relays,
     nodes: [...nodes.values()],
     topics: [...topics.values()].map(({ holdTimers, idWindowMs, compress, ...rest }) => ({
       ...rest,
@@ -153,6 +154,7 @@ function readDocument(document: Document): MetaTables {
   for (const repair of document.repairs ?? []) tables.repairs.set(repair.id, repair);
   for (const [id, missed] of document.missedDeletions ?? []) tables.missedDeletions.set(id, missed);
   tables.backups = document.backups ?? [];
+  tables.relays = document.relays ?? [];
   tables.access = new AccessTable(document.access);
   tables.fences = new FenceTable(document.fences);
   Object.assign(tables.next, document.next);

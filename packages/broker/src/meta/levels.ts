@@ -26,6 +26,8 @@ export const READ_ROOM_LEVEL = 11;
 export const ETAGS_LEVEL = 11;
 /** The list of actions has cancelled timers, and parks don't push the operators' actions out. */
 export const ACTION_LIST_LEVEL = 11;
+/** The cluster remembers the reports of the relays of PostgreSQL outboxes. */
+export const RELAYS_LEVEL = 11;
 
 /** True for older data, and for a new cluster until all its nodes have started. */
 export const isBelowFloor = ({ featureLevel }: { readonly featureLevel: number }): boolean =>

@@ -23,6 +23,7 @@ import {
   type TopicRecord,
   type WriterRecord,
 } from './model.ts';
+import type { RelayRecord } from './relay-record.ts';
 import type { Repair } from './repair.ts';
 import { ReplicaCounts } from './replica-counts.ts';
 import type { RouteTable } from './route-table.ts';
@@ -104,6 +105,8 @@ export class MetaTables {
   /** By the index of their commands. */
   readonly missedDeletions: Map<number, MissedDeletion> = new Map();
   backups: readonly BackupRecord[] = [];
+  /** One for each PostgreSQL outbox, the oldest first. */
+  relays: readonly RelayRecord[] = [];
   access: AccessTable = new AccessTable();
   fences: FenceTable = new FenceTable();
 

@@ -32,6 +32,7 @@ import {
   type TopicRecord,
 } from './model.ts';
 import { type NextRoute, nextRoute } from './next-route.ts';
+import type { RelayRecord } from './relay-record.ts';
 import type { Repair } from './repair.ts';
 
 /** Leadership until this replica hears of a leader. */
@@ -52,6 +53,8 @@ const QUIET: ReadonlySet<string> = new Set([
   'openWriter',
   'recordAudit',
   'noteBackup',
+  'noteRelay',
+  'forgetRelay',
   'advanceRepair',
   'settleMissedDeletions',
   'reserveProducerIds',
@@ -350,6 +353,9 @@ export class MetaState implements StateMachine, MetaView, SubscriptionDefinition
   }
   get backups(): readonly BackupRecord[] {
     return this.#tables.backups;
+  }
+  get relays(): readonly RelayRecord[] {
+    return this.#tables.relays;
   }
   /** Like {@link topics}, with the deleted topics whose shards still send their outboxes. */
   placedTopics(): readonly TopicRecord[] {

@@ -157,6 +157,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'operation list': [['See how far the cluster is with a change', 'seriatim operation list']],
 
   'backup create': [['Make or update a backup', 'seriatim backup create backups/shop']],
+  'outbox forget': [['End the finding of a retired outbox', 'seriatim outbox forget b18f5d1e9d80b7c8']],
   'backup expect': [['End the alert for a location', 'seriatim backup expect backups/shop never']],
   'backup list': [['List the backups', 'seriatim backup list backups/shop']],
   'backup verify': [['Check a backup', 'seriatim backup verify backups/shop']],

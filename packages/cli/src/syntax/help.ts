@@ -8,7 +8,7 @@ export const TASKS: Readonly<Record<string, readonly string[]>> = {
   'Develop on this machine': ['dev'],
   'Send and receive messages': ['produce', 'read', 'consume', 'call', 'timer'],
   'Manage topics and subscriptions': ['topic', 'topics', 'subscription', 'route'],
-  'Find and fix problems': ['status', 'doctor', 'group', 'repair'],
+  'Find and fix problems': ['status', 'doctor', 'group', 'repair', 'outbox'],
   'Operate a cluster': ['node', 'cluster', 'operation', 'backup'],
   'Control access': ['token', 'certificates', 'whoami', 'audit'],
   'Other tools': ['sqs', 'bench', 'completion'],

@@ -8,6 +8,7 @@ import { throttledWarning } from '../warnings.ts';
 import { Lease } from './lease.ts';
 import { relayConnection } from './relay-connection.ts';
 import { RelayDatabase } from './relay-database.ts';
+import { RelayReporter } from './relay-reporter.ts';
 import { RelayTerm } from './relay-term.ts';
 import { TermEnded } from './term-ended.ts';
 
@@ -32,7 +33,8 @@ const CLUSTER = checks.accepting<Cluster>(
 
 /**
  * Sends the messages of an outbox, and deletes them. One relay of a table works at a time. Another
- * one takes over when it closes, or 5 s after it has crashed or hung.
+ * one takes over when it closes, or 5 s after it has crashed or hung. The cluster shows a
+ * finding when the outbox's messages are a minute late, or when no relay runs.
  *
  * It has one connection beside the pool, and keeps no state in that session.
  */
@@ -49,7 +51,13 @@ export class OutboxRelay {
         .then(onError)
         .catch(warn);
     const stopListening = CLUSTER(cluster, 'cluster').onClose(() => this.#closing.abort());
-    this.#closed = this.#run(database, finder, cluster, report).finally(stopListening);
+    const reporter = new RelayReporter({
+      cluster,
+      name: finder.named.messages,
+      closing: this.#closing.signal,
+      warn,
+    });
+    this.#closed = this.#run(database, finder, cluster, reporter, report).finally(stopListening);
   }
 
   /**
@@ -70,6 +78,7 @@ export class OutboxRelay {
     pool: Queryable,
     finder: TableFinder,
     cluster: Cluster,
+    reporter: RelayReporter,
     report: (error: unknown) => void,
   ): Promise<void> {
     const holder = randomUUID();
@@ -80,9 +89,13 @@ export class OutboxRelay {
         const database = relayConnection(connections);
         const tables = await finder.find(database);
         const lease = await Lease.take(database, tables, holder, term);
-        if (lease !== null) await new RelayTerm({ database, tables, cluster, lease, closing, report }).run();
+        if (lease === null) await reporter.standBy(database, tables);
+        else await new RelayTerm({ database, tables, cluster, lease, closing, reporter, report }).run();
       } catch (error) {
-        if (!(error instanceof TermEnded || closing.aborted)) report(error);
+        if (!(error instanceof TermEnded || closing.aborted)) {
+          reporter.failed(error);
+          report(error);
+        }
       }
       await setTimeout(STANDBY_MILLISECONDS, undefined, { signal: closing }).catch(() => {});
     }

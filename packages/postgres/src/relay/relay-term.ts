@@ -7,6 +7,7 @@ import { type Batch, type GroupKey, keyOf } from './batch.ts';
 import { BatchSender } from './batch-sender.ts';
 import { readPage } from './group-walk.ts';
 import type { Lease } from './lease.ts';
+import type { RelayReporter } from './relay-reporter.ts';
 
 /** Beyond these limits, further rows wait in the table. */
 const BUSY_ROWS_MAX = 16_384;
@@ -36,6 +37,7 @@ export interface TermPorts {
   readonly cluster: Cluster;
   readonly lease: Lease;
   readonly closing: AbortSignal;
+  readonly reporter: RelayReporter;
   readonly report: (error: unknown) => void;
 }
 
@@ -63,10 +65,11 @@ export class RelayTerm {
 
   /** Resolves when it has released the lease. */
   async run(): Promise<void> {
-    const { closing, lease } = this.#ports;
+    const { closing, database, lease, reporter, tables } = this.#ports;
     try {
       while (!closing.aborted) {
         await this.#write();
+        await reporter.look(database, tables, this.#cursor);
         await this.#pause(this.#hasRoom() ? await this.#read() : POLL_MILLISECONDS_MAX);
       }
       const deadline = performance.now() + CLOSE_MILLISECONDS;

@@ -613,6 +613,32 @@ export const deskService: DeskService = {
 };
 
 /** Fully qualified name of the service, as health checks ask for it. */
+export const OUTBOXWATCH_SERVICE_NAME = 'seriatim.v1.OutboxWatch';
+
+/**
+ * The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+ * their messages are late. Below feature level 11, both calls succeed and change nothing.
+ */
+export interface OutboxWatchService extends ServiceDefinition {
+  /**
+   * A relay calls this every 10 s. It needs `produce` on any topic. Refuses with INVALID_REQUEST
+   * beyond 64 outboxes of one identity, or 512 in all.
+   */
+  readonly ReportOutbox: MethodDefinition<ReportOutboxRequest, ReportOutboxResponse>;
+  /** Ends the watch on an outbox until its next report. It needs `admin:*`. */
+  readonly ForgetOutbox: MethodDefinition<ForgetOutboxRequest, ForgetOutboxResponse>;
+}
+
+/** Any RPC of OutboxWatch. */
+export type OutboxWatchMethod = 'ReportOutbox' | 'ForgetOutbox';
+
+/** For clients, and for `server.addService`. */
+export const outboxWatchService: OutboxWatchService = {
+  ReportOutbox: smallMethod(OUTBOXWATCH_SERVICE_NAME, 'ReportOutbox'),
+  ForgetOutbox: smallMethod(OUTBOXWATCH_SERVICE_NAME, 'ForgetOutbox'),
+};
+
+/** Fully qualified name of the service, as health checks ask for it. */
 export const NODES_SERVICE_NAME = 'seriatim.v1.Nodes';
 
 /**
@@ -810,9 +836,9 @@ export const testingService: TestingService = {
 };
 
 /** The definition of every RPC, by its name. */
-export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod> & Pick<BackupWatchService, BackupWatchMethod> & Pick<WorkersService, WorkersMethod>;
+export type Methods = Pick<BrokerService, BrokerMethod> & Pick<SubscriptionsService, SubscriptionsMethod> & Pick<AccessService, AccessMethod> & Pick<DeskService, DeskMethod> & Pick<OutboxWatchService, OutboxWatchMethod> & Pick<NodesService, NodesMethod> & Pick<BackupService, BackupMethod> & Pick<BackupWatchService, BackupWatchMethod> & Pick<WorkersService, WorkersMethod>;
 export type MethodName = keyof Methods;
-export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...nodesService, ...backupService, ...backupWatchService, ...workersService };
+export const METHODS: Methods = { ...brokerService, ...subscriptionsService, ...accessService, ...deskService, ...outboxWatchService, ...nodesService, ...backupService, ...backupWatchService, ...workersService };
 
 /** Request and response of each call that is neither a stream nor kept as bytes. */
 export interface SmallCalls {
@@ -872,6 +898,8 @@ export interface SmallCalls {
   readonly FindOffset: [FindOffsetRequest, FindOffsetResponse];
   readonly PreviewRetention: [PreviewRetentionRequest, PreviewRetentionResponse];
   readonly ListSteps: [ListStepsRequest, ListStepsResponse];
+  readonly ReportOutbox: [ReportOutboxRequest, ReportOutboxResponse];
+  readonly ForgetOutbox: [ForgetOutboxRequest, ForgetOutboxResponse];
   readonly ListNodes: [ListNodesRequest, ListNodesResponse];
   readonly AddNode: [AddNodeRequest, AddNodeResponse];
   readonly DrainNode: [DrainNodeRequest, DrainNodeResponse];
@@ -4152,6 +4180,52 @@ export interface RecordedReply {
   readonly value: Excerpt | null;
   /** As in Reply. */
   readonly refused?: boolean;
+}
+
+/** Each text in a report can have 256 characters. */
+export interface ReportOutboxRequest {
+  /** For people. Everybody with valid credentials can see it. */
+  readonly name: string;
+  /**
+   * A secret of the database's users. The outbox's id is a hash of it and the name. Empty: the
+   * relay has never reached its database.
+   */
+  readonly key: string;
+  /** Absent: the relay can't use its database. */
+  readonly backlog: OutboxBacklog | null;
+  /** Without a backlog: the code of the database's error, if it has one. */
+  readonly errorCode: string;
+}
+
+/** What a relay has found in a sample of the table. */
+export interface OutboxBacklog {
+  /** The age of the oldest message; 0 if none waits. */
+  readonly oldestMs: number;
+  /** Up to 3, each of another topic. */
+  readonly stops: readonly OutboxStop[];
+}
+
+/** The stopped group of a topic that has waited longest. */
+export interface OutboxStop {
+  readonly topic: string;
+  readonly group: string;
+  /** The row that stops it, the code of its last error, and its age. */
+  readonly messageId: string;
+  readonly code: string;
+  readonly waitedMs: number;
+  /** At least so many groups of the topic are stopped. */
+  readonly groups: number;
+}
+
+export type ReportOutboxResponse = Record<never, never>;
+
+export interface ForgetOutboxRequest {
+  /** As in the outbox's findings and metrics. */
+  readonly id: string;
+}
+
+export interface ForgetOutboxResponse {
+  readonly existed: boolean;
 }
 
 export type ListNodesRequest = Record<never, never>;

@@ -179,6 +179,16 @@ const ROUTES: Trials = {
 };
 
 const OTHERS: Trials = {
+  'outbox forget': {
+    async before({ cluster }) {
+      const backlog = { oldestMs: 0, stops: [] };
+      const report = { name: 'shop.public.seriatim_outbox', key: '7', backlog, errorCode: '' };
+      await cluster.retrying('ReportOutbox', {}, ({ connection, timeoutMilliseconds }) =>
+        connection.call('ReportOutbox', report, timeoutMilliseconds),
+      );
+    },
+    prints: /^The cluster has forgotten outbox /m,
+  },
   'backup create': { prints: /^Backed up 3 topics/m },
   'backup expect': { prints: /^The cluster expects no backups to \S+backups.shop\.$/m },
   'backup list': { prints: /^\S+Z\t\S+\t3\t/m },

@@ -1114,3 +1114,137 @@ class RecordedReply(google.protobuf.message.Message):
     def ClearField(self, field_name: typing.Literal["refused", b"refused", "sequence", b"sequence", "value", b"value"]) -> None: ...
 
 global___RecordedReply = RecordedReply
+
+@typing.final
+class ReportOutboxRequest(google.protobuf.message.Message):
+    """Each text in a report can have 256 characters."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    NAME_FIELD_NUMBER: builtins.int
+    KEY_FIELD_NUMBER: builtins.int
+    BACKLOG_FIELD_NUMBER: builtins.int
+    ERROR_CODE_FIELD_NUMBER: builtins.int
+    name: builtins.str
+    """For people. Everybody with valid credentials can see it."""
+    key: builtins.str
+    """A secret of the database's users. The outbox's id is a hash of it and the name. Empty: the
+    relay has never reached its database.
+    """
+    error_code: builtins.str
+    """Without a backlog: the code of the database's error, if it has one."""
+    @property
+    def backlog(self) -> global___OutboxBacklog:
+        """Absent: the relay can't use its database."""
+
+    def __init__(
+        self,
+        *,
+        name: builtins.str = ...,
+        key: builtins.str = ...,
+        backlog: global___OutboxBacklog | None = ...,
+        error_code: builtins.str = ...,
+    ) -> None: ...
+    def HasField(self, field_name: typing.Literal["backlog", b"backlog"]) -> builtins.bool: ...
+    def ClearField(self, field_name: typing.Literal["backlog", b"backlog", "error_code", b"error_code", "key", b"key", "name", b"name"]) -> None: ...
+
+global___ReportOutboxRequest = ReportOutboxRequest
+
+@typing.final
+class OutboxBacklog(google.protobuf.message.Message):
+    """What a relay has found in a sample of the table."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    OLDEST_MS_FIELD_NUMBER: builtins.int
+    STOPS_FIELD_NUMBER: builtins.int
+    oldest_ms: builtins.int
+    """The age of the oldest message; 0 if none waits."""
+    @property
+    def stops(self) -> google.protobuf.internal.containers.RepeatedCompositeFieldContainer[global___OutboxStop]:
+        """Up to 3, each of another topic."""
+
+    def __init__(
+        self,
+        *,
+        oldest_ms: builtins.int = ...,
+        stops: collections.abc.Iterable[global___OutboxStop] | None = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["oldest_ms", b"oldest_ms", "stops", b"stops"]) -> None: ...
+
+global___OutboxBacklog = OutboxBacklog
+
+@typing.final
+class OutboxStop(google.protobuf.message.Message):
+    """The stopped group of a topic that has waited longest."""
+
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    MESSAGE_ID_FIELD_NUMBER: builtins.int
+    CODE_FIELD_NUMBER: builtins.int
+    WAITED_MS_FIELD_NUMBER: builtins.int
+    GROUPS_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    group: builtins.str
+    message_id: builtins.str
+    """The row that stops it, the code of its last error, and its age."""
+    code: builtins.str
+    waited_ms: builtins.int
+    groups: builtins.int
+    """At least so many groups of the topic are stopped."""
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        group: builtins.str = ...,
+        message_id: builtins.str = ...,
+        code: builtins.str = ...,
+        waited_ms: builtins.int = ...,
+        groups: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["code", b"code", "group", b"group", "groups", b"groups", "message_id", b"message_id", "topic", b"topic", "waited_ms", b"waited_ms"]) -> None: ...
+
+global___OutboxStop = OutboxStop
+
+@typing.final
+class ReportOutboxResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    def __init__(
+        self,
+    ) -> None: ...
+
+global___ReportOutboxResponse = ReportOutboxResponse
+
+@typing.final
+class ForgetOutboxRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    ID_FIELD_NUMBER: builtins.int
+    id: builtins.str
+    """As in the outbox's findings and metrics."""
+    def __init__(
+        self,
+        *,
+        id: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["id", b"id"]) -> None: ...
+
+global___ForgetOutboxRequest = ForgetOutboxRequest
+
+@typing.final
+class ForgetOutboxResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    EXISTED_FIELD_NUMBER: builtins.int
+    existed: builtins.bool
+    def __init__(
+        self,
+        *,
+        existed: builtins.bool = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["existed", b"existed"]) -> None: ...
+
+global___ForgetOutboxResponse = ForgetOutboxResponse

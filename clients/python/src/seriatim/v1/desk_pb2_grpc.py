@@ -402,3 +402,106 @@ class Desk(object):
             seriatim_dot_v1_dot_desk__pb2.ListStepsResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+
+class OutboxWatchStub(object):
+    """The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+    their messages are late. Below feature level 11, both calls succeed and change nothing.
+    """
+
+    def __init__(self, channel):
+        """Constructor.
+
+        Args:
+            channel: A grpc.Channel.
+        """
+        self.ReportOutbox = channel.unary_unary(
+                '/seriatim.v1.OutboxWatch/ReportOutbox',
+                request_serializer=seriatim_dot_v1_dot_desk__pb2.ReportOutboxRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_desk__pb2.ReportOutboxResponse.FromString,
+                )
+        self.ForgetOutbox = channel.unary_unary(
+                '/seriatim.v1.OutboxWatch/ForgetOutbox',
+                request_serializer=seriatim_dot_v1_dot_desk__pb2.ForgetOutboxRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_desk__pb2.ForgetOutboxResponse.FromString,
+                )
+
+
+class OutboxWatchServicer(object):
+    """The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+    their messages are late. Below feature level 11, both calls succeed and change nothing.
+    """
+
+    def ReportOutbox(self, request, context):
+        """A relay calls this every 10 s. It needs `produce` on any topic. Refuses with INVALID_REQUEST
+        beyond 64 outboxes of one identity, or 512 in all.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+    def ForgetOutbox(self, request, context):
+        """Ends the watch on an outbox until its next report. It needs `admin:*`.
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
+
+def add_OutboxWatchServicer_to_server(servicer, server):
+    rpc_method_handlers = {
+            'ReportOutbox': grpc.unary_unary_rpc_method_handler(
+                    servicer.ReportOutbox,
+                    request_deserializer=seriatim_dot_v1_dot_desk__pb2.ReportOutboxRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_desk__pb2.ReportOutboxResponse.SerializeToString,
+            ),
+            'ForgetOutbox': grpc.unary_unary_rpc_method_handler(
+                    servicer.ForgetOutbox,
+                    request_deserializer=seriatim_dot_v1_dot_desk__pb2.ForgetOutboxRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_desk__pb2.ForgetOutboxResponse.SerializeToString,
+            ),
+    }
+    generic_handler = grpc.method_handlers_generic_handler(
+            'seriatim.v1.OutboxWatch', rpc_method_handlers)
+    server.add_generic_rpc_handlers((generic_handler,))
+
+
+ # This class is part of an EXPERIMENTAL API.
+class OutboxWatch(object):
+    """The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+    their messages are late. Below feature level 11, both calls succeed and change nothing.
+    """
+
+    @staticmethod
+    def ReportOutbox(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.OutboxWatch/ReportOutbox',
+            seriatim_dot_v1_dot_desk__pb2.ReportOutboxRequest.SerializeToString,
+            seriatim_dot_v1_dot_desk__pb2.ReportOutboxResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def ForgetOutbox(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.OutboxWatch/ForgetOutbox',
+            seriatim_dot_v1_dot_desk__pb2.ForgetOutboxRequest.SerializeToString,
+            seriatim_dot_v1_dot_desk__pb2.ForgetOutboxResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)

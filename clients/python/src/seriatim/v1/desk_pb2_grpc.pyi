@@ -309,3 +309,67 @@ class DeskServicer(metaclass=abc.ABCMeta):
         """
 
 def add_DeskServicer_to_server(servicer: DeskServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...
+
+class OutboxWatchStub:
+    """The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+    their messages are late. Below feature level 11, both calls succeed and change nothing.
+    """
+
+    def __init__(self, channel: typing.Union[grpc.Channel, grpc.aio.Channel]) -> None: ...
+    ReportOutbox: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.ReportOutboxRequest,
+        seriatim.v1.desk_pb2.ReportOutboxResponse,
+    ]
+    """A relay calls this every 10 s. It needs `produce` on any topic. Refuses with INVALID_REQUEST
+    beyond 64 outboxes of one identity, or 512 in all.
+    """
+
+    ForgetOutbox: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.ForgetOutboxRequest,
+        seriatim.v1.desk_pb2.ForgetOutboxResponse,
+    ]
+    """Ends the watch on an outbox until its next report. It needs `admin:*`."""
+
+class OutboxWatchAsyncStub:
+    """The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+    their messages are late. Below feature level 11, both calls succeed and change nothing.
+    """
+
+    ReportOutbox: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.ReportOutboxRequest,
+        seriatim.v1.desk_pb2.ReportOutboxResponse,
+    ]
+    """A relay calls this every 10 s. It needs `produce` on any topic. Refuses with INVALID_REQUEST
+    beyond 64 outboxes of one identity, or 512 in all.
+    """
+
+    ForgetOutbox: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.desk_pb2.ForgetOutboxRequest,
+        seriatim.v1.desk_pb2.ForgetOutboxResponse,
+    ]
+    """Ends the watch on an outbox until its next report. It needs `admin:*`."""
+
+class OutboxWatchServicer(metaclass=abc.ABCMeta):
+    """The cluster remembers the outboxes that applications keep in PostgreSQL, so that it can warn when
+    their messages are late. Below feature level 11, both calls succeed and change nothing.
+    """
+
+    @abc.abstractmethod
+    def ReportOutbox(
+        self,
+        request: seriatim.v1.desk_pb2.ReportOutboxRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.desk_pb2.ReportOutboxResponse, collections.abc.Awaitable[seriatim.v1.desk_pb2.ReportOutboxResponse]]:
+        """A relay calls this every 10 s. It needs `produce` on any topic. Refuses with INVALID_REQUEST
+        beyond 64 outboxes of one identity, or 512 in all.
+        """
+
+    @abc.abstractmethod
+    def ForgetOutbox(
+        self,
+        request: seriatim.v1.desk_pb2.ForgetOutboxRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.desk_pb2.ForgetOutboxResponse, collections.abc.Awaitable[seriatim.v1.desk_pb2.ForgetOutboxResponse]]:
+        """Ends the watch on an outbox until its next report. It needs `admin:*`."""
+
+def add_OutboxWatchServicer_to_server(servicer: OutboxWatchServicer, server: typing.Union[grpc.Server, grpc.aio.Server]) -> None: ...

@@ -30,6 +30,7 @@ import { memoryFindings } from './memory-findings.ts';
 import { type NodeReport, sumFigures } from './node-report.ts';
 import { leftOutboxFindings, outboxFindings, sendingTopicFindings } from './outbox-findings.ts';
 import { placementFindings } from './placement-findings.ts';
+import { relayFindings } from './relay-findings.ts';
 import { retentionFindings } from './retention-findings.ts';
 import { sleepFindings } from './sleep-findings.ts';
 import { isLasting, stallFindings } from './stall-findings.ts';
@@ -74,8 +75,9 @@ export function overviewOf(
   );
   const { figures, overlapping } = figuresOf(reports, state);
   const frozen = frozenOf(reports);
+  const hasMetaLeader = reports.some(({ node }) => node === metaLeader);
   const lacksLeader =
-    !reports.some(({ node }) => node === metaLeader) ||
+    !hasMetaLeader ||
     state.topics().some(({ partitions }) => partitions.some(({ shard }) => !led.has(shard)));
   const findings: Finding[] = linkFindings(reports);
   const nodes = state.nodes().map(({ id, clientAddress }): NodeSummary => {
@@ -151,7 +153,10 @@ export function overviewOf(
     );
   }
   findings.push(...reports.flatMap((report) => memoryFindings(report, state)));
-  findings.push(...backupFindings(state.backups, timeMs));
+  findings.push(
+    ...backupFindings(state.backups, timeMs),
+    ...relayFindings(state.relays, timeMs, hasMetaLeader),
+  );
   const holders = [...led.values()].flatMap(({ idHolders }) => idHolders);
   findings.push(...producerNameFindings(state.producerNameCount), ...heldIdFindings(holders, state));
   const credentials = credentialFindings(

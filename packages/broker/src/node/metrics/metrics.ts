@@ -32,6 +32,7 @@ import {
   type Series,
   textInSteps,
 } from './pulled-metrics.ts';
+import { relayMetrics } from './relay-metrics.ts';
 import type { StallRecord } from './stall-record.ts';
 import { subscriptionMetrics } from './subscription-metrics.ts';
 
@@ -87,6 +88,7 @@ export class NodeMetrics {
       ...timerMetrics(sources),
       ...idMetrics(sources),
       ...backupMetrics(sources.state, sources.clock),
+      ...relayMetrics(sources.state, sources.clock),
       ...trafficMetrics(sources),
       ...peerMetrics(sources),
       accessMetric(sources.security),

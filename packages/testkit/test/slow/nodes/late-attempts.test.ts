@@ -27,6 +27,8 @@ const NEW_TOPIC = { name: 'n', partitions: 1 };
 const NEW_NODE = { id: 4, peerAddress: 'broker4:7201' };
 const IDENTITY = { name: 'ann', grants: ['produce:t'] };
 const SCHEDULE = { location: '/backups', everyMs: 60_000 };
+const OUTBOX = { name: 'shop.public.seriatim_outbox', key: '7', backlog: { oldestMs: 0 } };
+const OUTBOX_ID = { id: 'b18f5d1e9d80b7c8' };
 const REPAIR = { ...SUBSCRIPTION, cause: causeOf('bad', 'g').id, resolution: GROUP_RESOLUTION_SKIP };
 const message = { messageGroup: 'g', value: btoa('late') };
 const SEND = { topic: 't', messages: [message] };
@@ -136,6 +138,8 @@ const CASES: Partial<Record<MethodName, Case>> = {
   RevokeIdentity: undoing({ name: 'ann' }, call('CreateIdentity', IDENTITY)),
   ReportBackup: { fields: SCHEDULE, again: call('ExpectBackups', { ...SCHEDULE, everyMs: 0 }) },
   ExpectBackups: undoing({ ...SCHEDULE, everyMs: 0 }, call('ReportBackup', SCHEDULE)),
+  ReportOutbox: { fields: OUTBOX, again: call('ForgetOutbox', OUTBOX_ID) },
+  ForgetOutbox: undoing(OUTBOX_ID, call('ReportOutbox', OUTBOX)),
 };
 
 const CHANGES = (Object.keys(CALL_TABLE) as MethodName[]).filter((name) =>

@@ -149,6 +149,7 @@ export class LateScene {
       members: state.membership,
       repairs: state.repairs,
       backups: state.backups,
+      relays: state.relays,
       entries: partitions.get(this.shard).state.appliedIndex.toString(),
     });
   }
