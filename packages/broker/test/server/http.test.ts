@@ -76,12 +76,20 @@ function metrics(): NodeMetrics {
   };
   const partitions = { cleanupMilliseconds: 0, get: () => undefined, all: () => [partition] };
   const node = {
-    clock: { health: () => ({ offset: -1_500, isDisputed: true, spread: 60_000, jump: 60_000 }) },
+    clock: {
+      wallTime: () => 0,
+      health: () => ({ offset: -1_500, isDisputed: true, spread: 60_000, jump: 60_000 }),
+    },
     security: {
       ...noSecurity(new RealClock()),
       credentialReport: () => ({ refused: [], secrets: [], hasNextAdminToken: false, clients: [] }),
     },
-    state: { ...view, backups: [], subscriptionById: definitions.subscriptionById.bind(definitions) },
+    state: {
+      ...view,
+      backups: [],
+      relays: [],
+      subscriptionById: definitions.subscriptionById.bind(definitions),
+    },
     leaders: { leader: (shard: number) => (shard === 5 ? { node: 2 as NodeId, term: 4 } : undefined) },
     host,
     partitions,

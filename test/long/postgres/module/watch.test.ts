@@ -11,20 +11,21 @@ import { ProcessCluster } from '../../../support/process-cluster.ts';
 import { type Server, startPostgres } from '../../../support/servers.ts';
 
 const WAIT_MILLISECONDS = 150_000;
-const tablesOf = (table: string) => tableNames('public', table);
+const tablesOf = (table: string) => tableNames('app', table);
 
 async function newDatabase(): Promise<{ server: Server; pool: pg.Pool }> {
   const server = await startPostgres();
-  const pool = new pg.Pool({ connectionString: server.url, max: 20 });
+  const pool = new pg.Pool({ connectionString: server.url, max: 20, options: '-c search_path=app' });
   onTestFinished(async () => {
     await server.stop();
     await pool.end();
   });
+  await pool.query('create schema app');
   return { server, pool };
 }
 
 async function newOutbox(pool: pg.Pool, table: string): Promise<Outbox> {
-  const events = outbox(pool, { schema: 'public', table });
+  const events = outbox(pool, { schema: 'app', table });
   await events.ensure();
   return events;
 }
@@ -51,7 +52,7 @@ it('doctor and the metrics name each late outbox with its cause, and no other', 
   const relay = (events: Outbox) => events.relay(nodes.cluster, { onError: () => {} });
   const series = async (value: string): Promise<string[]> => {
     const text = await (await nodes.http(nodes.node(1), '/metrics')).text();
-    const pattern = `^seriatim_postgres_outbox_late\\{outbox="(?:postgres.public.)?(.*)",id=.*cause="(.*)"\\} ${value}$`;
+    const pattern = `^seriatim_postgres_outbox_late\\{outbox="(?:postgres.app.)?(.*)",id=.*cause="(.*)"\\} ${value}$`;
     return [...text.matchAll(new RegExp(pattern, 'gm'))].map(([, name, cause]) => `${name} ${cause}`).sort();
   };
   const shows = (...late: string[]) =>
@@ -87,7 +88,7 @@ it('doctor and the metrics name each late outbox with its cause, and no other', 
 
   const { code, stdout } = await seriatim(nodes.endpoints, 'doctor');
   expect([code, stdout.match(/Runbook 35/g)?.length]).toEqual([1, 5]);
-  expect(stdout).toMatch(/postgres.public.events \(\w+\) can't use its database \(ECONNREFUSED\)/);
+  expect(stdout).toMatch(/postgres.app.events \(\w+\) can't use its database \(ECONNREFUSED\)/);
   expect(stdout).toMatch(/stopped \(\w+\) can't send to group "g\d" of topic missing \(UNKNOWN_TOPIC\)/);
   expect(stdout).not.toContain('127.0.0.1');
   const id = /npx seriatim outbox forget (\w+)/.exec(stdout)?.[1] ?? '';
@@ -126,7 +127,7 @@ it("a plain role knows its outbox, also without the right to read the server's i
   onTestFinished(() => connection.release(true));
   const identify = () => identifyOutbox(connection, tablesOf('events'));
   const identity = await identify();
-  await connection.query('create role plain; set role plain');
+  await connection.query('create role plain; grant usage on schema app to plain; set role plain');
   expect(await identify()).toEqual(identity);
   await pool.query('revoke execute on function pg_control_system() from public');
   expect(await identify()).toEqual({ name: identity.name, key: expect.stringMatching(/^\d+-\d+$/) });
