@@ -18,7 +18,11 @@ export class Pruner {
 
   constructor(database: Queryable, table: InboxTable, keepMilliseconds: number) {
     this.#pauseMilliseconds = Math.min(keepMilliseconds, PRUNE_MILLISECONDS);
-    this.#warn = throttledWarning('SERIATIM_INBOX', `can't delete the expired rows of ${table.name}`);
+    const warn = throttledWarning('SERIATIM_INBOX', `can't delete the expired rows of ${table.name}`);
+    // The application may end its pool between two statements.
+    this.#warn = (error) => {
+      if (Object(database).ending !== true) warn(error);
+    };
     this.#database = statementsOf(database, this.#warn);
     this.#table = table;
   }
