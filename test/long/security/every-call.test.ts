@@ -129,7 +129,7 @@ function isAllowed(name: MethodName, grant: string): boolean {
   // Only `admin` is two rights in one grant.
   if (rule.includes('and also')) return right === 'admin';
   const [ofOneGrant = ''] = rule.split(', or both');
-  return right === 'admin' || rule === 'any right on the topic' || ofOneGrant.includes(`\`${right}\``);
+  return right === 'admin' || rule.startsWith('any right on ') || ofOneGrant.includes(`\`${right}\``);
 }
 
 test.each([
