@@ -115,7 +115,7 @@ func (j *job) takeStep() *answer {
 func (w *Worker) runJob(j *job) {
 	count, perCall := len(j.task.Messages), int(max(w.config.MessagesPerTask, 1))
 	if w.batch > 0 {
-		perCall = count
+		perCall = count // A batch is one call, also if its messages are in parts and count is 0.
 	}
 	var began time.Time
 	var chain stepChain

@@ -37,10 +37,9 @@ export class OpenBatch {
     else this.error = new RejectMessage(reason);
   }
 
-  /** Its halves come when the worker has answered. If that is `overdue`, other workers get them. */
-  expire(reason: string, overdue: boolean): void {
+  /** Its halves come when the worker has answered. */
+  expire(reason: string): void {
     if (this.#messages.length === 1) this.#first.nack({ reason });
-    else if (overdue) for (const message of this.#messages) message.giveBack();
     this.error ??= new Error(reason);
     this.#first.interrupt(this.error);
   }

@@ -138,13 +138,19 @@ export class OpenTasks {
     for (const task of this.#sent.values()) {
       if (now - task.sentAt < timeoutMilliseconds) continue;
       const reason = `the task had no result within ${timeoutMilliseconds} ms`;
-      if (task.batch !== null) task.batch.expire(reason, now - task.sentAt >= 2 * timeoutMilliseconds);
+      if (task.batch !== null) task.batch.expire(reason);
       else if (task.chain?.hasNext) {
         // A later step may block the worker before it has sent this result, so the cause is unknown.
         this.#split(task);
         task.first.giveBack();
       } else this.#fail(task, reason);
     }
+  }
+
+  /** True if a batch that was sent this long ago still keeps groups from other workers. */
+  hasBatchSince(milliseconds: number): boolean {
+    const before = this.#clock.now() - milliseconds;
+    return [...this.#sent.values()].some((task) => task.batch !== null && task.sentAt < before && !isSettled(task));
   }
 
   /** Gives up the tasks of some partitions, and counts no failure. */
@@ -169,9 +175,9 @@ export class OpenTasks {
     }
   }
 
-  /** Stops waiting for the results of lost tasks. */
+  /** Stops waiting for the results of tasks that have lost all of their groups. */
   forgetLost(): void {
-    for (const task of this.#sent.values()) if (isLost(task)) this.#close(task);
+    for (const task of this.#sent.values()) if (isSettled(task)) this.#close(task);
   }
 
   countBytes(change: number): void {
@@ -266,6 +272,8 @@ export class OpenTasks {
     this.#write(response);
   }
 }
+
+const isSettled = ({ messages }: OpenTask): boolean => messages.every(({ settled }) => settled);
 
 const isLost = ({ batch, last }: OpenTask): boolean => batch?.isLost ?? last.settled;
 

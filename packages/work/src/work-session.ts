@@ -261,7 +261,7 @@ export class WorkSession {
 
   #look(accepted: Accepted): void {
     const { clock } = this.#options;
-    const { open, cluster, leaders, isCutOffFrom } = accepted;
+    const { open, cluster, leaders, isCutOffFrom, leaseMilliseconds } = accepted;
     this.#cancelLook = clock.schedule(LOOK_MILLISECONDS, () => this.#look(accepted));
     const partitions = cluster.view.partitions(open.topic) || 1;
     // A worker that stops needs no other node. It waits to hear whether its results are stored.
@@ -273,6 +273,8 @@ export class WorkSession {
     // A worker that still has tasks of other partitions stays, until it is idle.
     const canMove = unreached.length > 0 && this.#tasks.owed === 0;
     if (canMove || unreached.length >= partitions) this.#end(leaders.refusal(unreached));
+    else if (open.taskTimeoutMs > 0 && this.#tasks.hasBatchSince(open.taskTimeoutMs + leaseMilliseconds()))
+      this.#end(new RefusalError('DEADLINE', 'a batch still has no result, one lease time after its limit'));
     else this.#beat(accepted);
   }
 

@@ -34,8 +34,8 @@ void typed.run(
   handled.handler(([one]) => expectTypeOf(one).toEqualTypeOf<Typed>()),
   { batch: 1000 },
 );
-// @ts-expect-error A handler of arrays needs the option.
-void plain.run(handled.handler((all: Plain[]) => all.length));
+// A handler of arrays needs the option.
+expectTypeOf(handled.handler((all: Plain[]) => all.length)).not.toExtend<(one: Plain) => unknown>();
 
 expectTypeOf(handled.add(pool, message)).toEqualTypeOf<Promise<boolean>>();
 expectTypeOf(handled.add(pool, [message])).toEqualTypeOf<Promise<Typed[]>>();

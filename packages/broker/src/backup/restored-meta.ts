@@ -6,7 +6,7 @@ import { form } from '../meta/commands/nodes.ts';
 import { readImage } from '../meta/image.ts';
 import { FLOOR_LEVEL } from '../meta/levels.ts';
 import { MetaTables } from '../meta/meta-tables.ts';
-import { placedPartitions, type TopicRecord, withoutHome } from '../meta/model.ts';
+import { LOST_IDS, placedPartitions, type TopicRecord, withoutHome } from '../meta/model.ts';
 import { type Labels, placeReplicas } from '../meta/placement.ts';
 import { isOpen } from '../meta/repair.ts';
 import { BackupError, sha256 } from './backup-directory.ts';
@@ -19,7 +19,7 @@ export const EPOCHS_SKIPPED = 1_000_000;
 /** The same for producer ids, and for indexes of the meta shard, which are route epochs. */
 export const IDS_SKIPPED = 10_000_000_000;
 /** Raise this when a restore writes another state from the same backup. */
-const RESTORE_FORMAT = 3;
+const RESTORE_FORMAT = 4;
 
 /** What is restored, and where. */
 export interface RestoreOrder {
@@ -57,6 +57,8 @@ export function restoredMeta(image: Iterable<Uint8Array>, order: RestoreOrder): 
   const tables = new MetaTables();
   const notes: string[] = [];
   Object.assign(tables.next, old.next, { producer: old.next.producer + IDS_SKIPPED });
+  // An inbox remembers the id of its subscription.
+  tables.next.subscription += LOST_IDS;
   for (const topic of chosenTopics(old, order.topics)) {
     const { id, name, replicas } = topic;
     tables.putTopic(placedAgain(tables, order.holdTimers ? { ...topic, holdTimers: 1 } : topic, order));

@@ -75,6 +75,7 @@ it('pauses the repairs that ran, and says so', () => {
 it('skips the numbers that the old cluster may have given out after the backup', () => {
   const { tables, index } = restore('a', [1]);
   expect([index, tables.next.producer]).toEqual([10_000_000_050, 10_000_000_002]);
+  expect(tables.next.subscription).toBeGreaterThan(1_000_000);
   expect(tables.writers.get('shop')).toMatchObject({ producerId: 1, epoch: 1_000_003 });
   expect(tables.access.batches.size).toBe(0);
 });

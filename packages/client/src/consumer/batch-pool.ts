@@ -55,6 +55,8 @@ export class BatchPool {
   readonly #resting: Turn[] = [];
   #working = 0;
   #isPlanned = false;
+  /** End the waits for calls that have passed their time limit. */
+  readonly #graces = new Set<() => void>();
   #resolve: () => void = () => {};
   /** Resolves when the intake is over and the last handler has ended, or on {@link abandon}. */
   readonly finished: Promise<void>;
@@ -82,6 +84,7 @@ export class BatchPool {
 
   /** Ends the wait for handlers that still run. */
   abandon(): void {
+    for (const cancel of this.#graces) cancel();
     this.#resolve();
   }
 
@@ -151,18 +154,35 @@ export class BatchPool {
     this.#pump();
   }
 
-  /** Resolves when the handler has ended, or was given up. */
+  /**
+   * Resolves when the handler has ended. After its time limit, the late writes of a batch could
+   * overtake those of its halves. So it gets one more lease time to end.
+   */
   #call(task: Task, now: number): Promise<Failure | null> {
-    const { watch, handler } = this.#options;
+    const { watch, handler, clock } = this.#options;
     // The handler gets its own array, because it may change it.
     const handle = async (): Promise<void> => throwIfError(await outsideStep(handler, [...task]));
     return new Promise((resolve) => {
+      let late: Failure | null = null;
+      let cancel = (): void => {};
       const end = (failure: Failure | null): void => {
-        if (watch.end(running)) resolve(failure);
+        watch.end(running);
+        cancel();
+        this.#graces.delete(cancel);
+        resolve(late ?? failure);
       };
-      const running = watch.begin(task, now, (error) => end({ error }));
+      const running = watch.begin(task, now, (error) => {
+        watch.end(running);
+        late = { error };
+        cancel = clock.schedule(task[0].lease.leaseMilliseconds, () => end(late), 'pause');
+        this.#graces.add(cancel);
+        if (task.length === 1) end(late);
+      });
       const working = processChannel.hasSubscribers ? tracedCall(task, handle) : handle();
-      working?.then(() => end(null), running.fail);
+      working?.then(
+        () => end(null),
+        (error) => end({ error }),
+      );
     });
   }
 

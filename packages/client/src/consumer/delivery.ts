@@ -194,6 +194,8 @@ export class DeliveredMessage implements ConsumedMessage {
   #interrupted: AbortSignal | null = null;
   /** In a batch, it has the signal of the whole call. */
   #call: AbortController | null = null;
+  /** See {@link holdAck}. */
+  #ackHold: 'none' | 'held' | 'wanted' = 'none';
 
   constructor(run: DeliveredRun, step: number) {
     this.#run = run;
@@ -327,8 +329,23 @@ export class DeliveredMessage implements ConsumedMessage {
   }
 
   ack(): boolean {
-    if (this.#run.lease.steps === null) return this.handled();
-    throw invalidArgument('ack', 'with steps, a handler acknowledges its messages by returning');
+    const { lease } = this.#run;
+    if (lease.steps !== null)
+      throw invalidArgument('ack', 'with steps, a handler acknowledges its messages by returning');
+    if (this.#ackHold === 'none') return this.handled();
+    this.#ackHold = 'wanted';
+    return !lease.ended;
+  }
+
+  /** Until {@link releaseAck}, `ack` is only noted, because its work might roll back. Not for applications. */
+  holdAck(): void {
+    this.#ackHold = 'held';
+  }
+
+  /** Not for applications. */
+  releaseAck(isCommitted: boolean): void {
+    if (this.#ackHold === 'wanted' && isCommitted) this.handled();
+    this.#ackHold = 'none';
   }
 
   /** Acknowledges it after its handler has returned. Not for applications. */
@@ -338,7 +355,7 @@ export class DeliveredMessage implements ConsumedMessage {
 
   async ackAndWait(): Promise<boolean> {
     const { lease } = this.#run;
-    if (this.ack() && lease.ackedTo < this.sequence) {
+    if (this.ack() && this.#ackHold === 'none' && lease.ackedTo < this.sequence) {
       await new Promise<void>((resolve) => lease.watch(this.sequence, resolve));
     }
     return lease.durableTo >= this.sequence;

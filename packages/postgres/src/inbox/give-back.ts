@@ -28,7 +28,8 @@ export async function stopConsumer(
   const error = new SeriatimError(
     'INVALID_SUBSCRIPTION',
     `subscription "${subscription}" of topic "${topic}" was created again, and the inbox remembers what the earlier one handled; ` +
-      `to apply everything again, call the inbox's forget${names}; to go on skipping that, call its carryOver${names}; then start the consumer again`,
+      `to apply everything again, call the inbox's forget${names}; to go on skipping that, call its carryOver${names}; then start the consumer again; ` +
+      'if two clusters share this inbox, give each its own option table',
     { details: { topic, subscription } },
   );
   const delivered = messages.flatMap((message) => deliveredOf(message) ?? []);

@@ -27,10 +27,16 @@ interface Beginning {
   readonly question: string;
 }
 
-/** `outage` and `conflict` are no fault of the message. */
+/**
+ * Only a `failure` counts against a message. An `outage` hits all messages alike. One message might
+ * be the cause of a `conflict`, or of a session that is `lost` during the handler.
+ */
 type Outcome =
   | { readonly type: 'committed'; readonly result: unknown }
-  | { readonly type: 'failure' | 'conflict' | 'outage'; readonly error: unknown };
+  | { readonly type: 'failure' | 'conflict' | 'lost' | 'outage'; readonly error: unknown };
+
+/** The database takes no transaction, whatever its messages are. */
+export class Outage extends Postpone {}
 
 const OUTAGE_PAUSE = '1s';
 /** A handler that has failed may leave a statement behind. It has this long to end by itself. */
@@ -59,12 +65,12 @@ const onSilence = throttledWarning('SERIATIM_INBOX', 'a handler waits for Postgr
 
 /**
  * Resolves only if the transaction of `work` has committed. After a conflict, it calls `work` again.
- * An outage gives a Postpone, whose `cause` goes to `onOutage`; so do too many conflicts.
+ * What is no failure of a message gives a Postpone, whose `cause` goes to `warn`.
  */
 export async function inHandlerTransaction(
   pool: Pool,
   signal: AbortSignal,
-  onOutage: (error: unknown) => void,
+  warn: (error: unknown) => void,
   work: Work,
   isolation?: Isolation,
   question = 'null',
@@ -75,9 +81,10 @@ export async function inHandlerTransaction(
     if (outcome.type === 'committed') return outcome.result;
     const { type, error } = outcome;
     if (type === 'failure' || signal.aborted) throw error;
-    if (type === 'outage' || attempts === ATTEMPTS_MAX) {
-      onOutage(error);
-      throw new Postpone(OUTAGE_PAUSE, `can't write to PostgreSQL: ${reasonOf(error)}`, { cause: error });
+    if (type !== 'conflict' || attempts === ATTEMPTS_MAX) {
+      warn(error);
+      const Wait = type === 'outage' ? Outage : Postpone;
+      throw new Wait(OUTAGE_PAUSE, `can't write to PostgreSQL: ${reasonOf(error)}`, { cause: error });
     }
     await untimed(signal, pauseAfter(attempts));
   }
@@ -178,7 +185,8 @@ async function recover(
   if (signal.aborted) return { type: 'failure', error };
   if (!(await isSound(session, error))) {
     const tooSlow = withCode(session.outage, TOO_SLOW) ?? withCode(error, TOO_SLOW);
-    return tooSlow === undefined ? { type: 'outage', error } : { type: 'failure', error: tooSlow };
+    if (tooSlow !== undefined) return { type: 'failure', error: tooSlow };
+    return { type: withCode(error, [READ_ONLY]) === undefined ? 'lost' : 'outage', error };
   }
   if (isConflict(error)) return { type: 'conflict', error };
   if (conflict !== undefined) return { type: 'conflict', error: conflict };

@@ -1,4 +1,4 @@
-import type { ConsumedMessage, Duration, Identified, Postpone } from '@seriatim/client';
+import type { ConsumedMessage, Duration, Identified } from '@seriatim/client';
 import { argumentChecks as checks, deliveredOf, throwIfError } from '@seriatim/client/internal';
 import { TOPIC_NAME } from '@seriatim/protocol';
 import {
@@ -12,7 +12,7 @@ import {
 import { TABLE_CHECKS, type TableOptions } from '../tables.ts';
 import { throttledWarning } from '../warnings.ts';
 import { postponeAll, stopConsumer } from './give-back.ts';
-import { ISOLATION, type Isolation, inHandlerTransaction, type Pool } from './handler-transaction.ts';
+import { ISOLATION, type Isolation, inHandlerTransaction, Outage, type Pool } from './handler-transaction.ts';
 import { type InboxBatch, inboxBatchOf } from './inbox-batch.ts';
 import type { InboxMessage } from './inbox-key.ts';
 import { InboxRows, type RowsTransaction } from './inbox-rows.ts';
@@ -86,6 +86,7 @@ export class Inbox<Database extends Queryable = Queryable> {
   readonly #isolation: Isolation | undefined;
   readonly #rows: InboxRows;
   readonly #pruner: Pruner;
+  readonly #warn: (error: unknown) => void;
   readonly #warnUnchecked = throttledWarning('SERIATIM_INBOX', 'the inbox skips repeats');
 
   /** @hidden */
@@ -97,6 +98,7 @@ export class Inbox<Database extends Queryable = Queryable> {
     this.#isolation = isolation;
     this.#rows = new InboxRows(keep);
     this.#pruner = new Pruner(database, this.#table, keep);
+    this.#warn = throttledWarning('SERIATIM_INBOX', `can't write to the inbox ${this.#table.name}`);
     this.sql = this.#table.sql;
     surviveRestarts(database);
   }
@@ -113,7 +115,7 @@ export class Inbox<Database extends Queryable = Queryable> {
    *
    * - If `handle` throws or returns an error, or one of its statements fails, nothing commits.
    * - If it calls `reject`, `nack` or `postpone` on a message, nothing commits either. It is then
-   *   called again with the other groups. Don't call `ack`, which can't be rolled back.
+   *   called again with the other groups. An `ack` takes effect only with the commit.
    * - A COMMIT in `handle` fails, and rolls everything back. To nest work, use a savepoint.
    * - While the database is down or read-only, it postpones the message. That counts no failure.
    * - After a serialization failure or a deadlock, it calls `handle` again in a new transaction.
@@ -133,41 +135,28 @@ export class Inbox<Database extends Queryable = Queryable> {
         'database',
         'handler() needs a pool of pg; otherwise, call add() in your own transaction',
       );
-    const warn = throttledWarning('SERIATIM_INBOX', `can't write to the inbox ${this.#table.name}`);
     return async (given) => {
       const isArray = Array.isArray(given);
       let messages = (isArray ? given : [given]) as readonly HandledMessage[];
       while (messages.length > 0) {
+        const delivered = messages.flatMap((message) => deliveredOf(message) ?? []);
         const batch = inboxBatchOf(messages, this.#subscription);
-        let isOutage = false;
+        let isCommitted = false;
+        for (const message of delivered) message.holdAck();
         try {
-          return await inHandlerTransaction(
-            this.#database as Queryable & Pool,
-            (messages[0] as HandledMessage).signal,
-            (error) => {
-              isOutage = true;
-              warn(error);
-            },
-            async (transaction, id, schema) => {
-              const table = this.#table.at(schema as string | null);
-              const added = await this.#record({ connection: transaction, id, table }, batch);
-              if (added === null) throw NOT_THE_OWNER;
-              if (added.length === 0) return undefined;
-              // The handler gets a copy, because it may change its array.
-              const result = await handle((isArray ? [...added] : given) as Given, transaction);
-              throwIfError(result);
-              // Its record would make the inbox skip that message when it comes again.
-              if (added.some(comesAgain)) throw SOME_COME_AGAIN;
-              return result;
-            },
-            this.#isolation,
-            this.#table.schemaSql,
+          // The handler gets a copy, because it may change its array.
+          const result = await this.#commit(batch, (messages[0] as HandledMessage).signal, (added, transaction) =>
+            handle((isArray ? [...added] : given) as Given, transaction),
           );
+          isCommitted = true;
+          return result;
         } catch (error) {
           if (error === NOT_THE_OWNER) throw await stopConsumer(messages, batch);
-          if (isOutage && isArray) postponeAll(messages, error as Postpone);
+          if (error instanceof Outage && isArray) postponeAll(messages, error);
           if (error !== SOME_COME_AGAIN) throw error;
           messages = messages.filter((message) => !comesAgain(message));
+        } finally {
+          for (const message of delivered) message.releaseAck(isCommitted);
         }
       }
       return undefined;
@@ -215,6 +204,27 @@ export class Inbox<Database extends Queryable = Queryable> {
   /** Lets a subscription that was created again go on skipping what the earlier one has handled. */
   async carryOver(topic: string, subscription: string): Promise<void> {
     await this.#disown(topic, subscription, 0);
+  }
+
+  /** Records a batch and handles its new messages, in one transaction. */
+  #commit(
+    batch: InboxBatch<HandledMessage>,
+    signal: AbortSignal,
+    handle: (added: readonly HandledMessage[], transaction: Queryable) => unknown,
+  ): Promise<unknown> {
+    const work = async (connection: Queryable, id: string, schema: unknown): Promise<unknown> => {
+      const table = this.#table.at(schema as string | null);
+      const added = await this.#record({ connection, id, table }, batch);
+      if (added === null) throw NOT_THE_OWNER;
+      if (added.length === 0) return undefined;
+      const result = await handle(added, connection);
+      throwIfError(result);
+      // Its record would make the inbox skip that message when it comes again.
+      if (added.some(comesAgain)) throw SOME_COME_AGAIN;
+      return result;
+    };
+    const pool = this.#database as Queryable & Pool;
+    return inHandlerTransaction(pool, signal, this.#warn, work, this.#isolation, this.#table.schemaSql);
   }
 
   async #disown(topic: string, subscription: string, rounds: number): Promise<void> {

@@ -4566,7 +4566,8 @@ export interface Task {
    * messages of another group, and no id. Pass all of them to one call of the handler, in this
    * order, and answer once, without `done_messages` or progress. After FAILED, REJECTED or
    * POSTPONED, the node sends each half as a new task, and applies the outcome only to a message
-   * that came alone. After NOT_STARTED or a loss, the messages come again without a failure. A node
+   * that came alone. After NOT_STARTED or a loss, the messages come again without a failure.
+   * Without a result one lease time after `task_timeout_ms`, the worker counts as crashed. A node
    * of 0.2.0 sends ordinary tasks instead. Treat each as a batch.
    */
   readonly parts?: readonly Task[];

@@ -128,6 +128,42 @@ it('does not record a message that the handler rejects by a call, nor those behi
   expect(await booked()).toEqual([1, 2, 3, 4]);
 });
 
+it('lets no ack of the handler outlive a rollback', async () => {
+  const { handled, booked, broker, cluster, newConsumer, parked } = await newBilling();
+  await cluster.producer().send('orders', [...to('a', '1', '2'), ...to('b', '3')]);
+  void newConsumer().run(
+    handled.handler(async (messages, transaction) => {
+      for (const message of messages) {
+        if (`${message.value}` === '2') return void message.reject('it is bad');
+        await book([message], transaction);
+        await message.ackAndWait();
+      }
+    }),
+    { batch: 10 },
+  );
+  await broker.drain();
+  expect([await booked(), await parked()]).toEqual([[1, 3], ['a']]);
+});
+
+it.each([
+  ['always conflicts', "do 'begin raise serialization_failure; end'"],
+  ['ends its session', 'select pg_terminate_backend(pg_backend_pid())'],
+])('a record that %s holds up no other group', async (_what, statement) => {
+  const { handled, booked, cluster, newConsumer, parked } = await newBilling();
+  await cluster.producer().send('orders', [...to('a', '1'), ...to('b', '2'), ...to('c', '3')]);
+  const consumer = newConsumer();
+  void consumer.run(
+    handled.handler(async (messages, transaction) => {
+      await book(messages, transaction);
+      if (messages.some(({ group }) => group === 'b')) await transaction.query(statement);
+    }),
+    { batch: 10 },
+  );
+  await eventually(async () => (await booked()).length === 2);
+  await consumer.close();
+  expect([await booked(), await parked()]).toEqual([[1, 3], []]);
+});
+
 it("leaves the search to the consumer after the handler's own Postpone", async () => {
   const { handled } = await newInbox(await newPool());
   const messages = fakes(3);

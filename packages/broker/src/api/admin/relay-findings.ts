@@ -14,7 +14,6 @@ const RUNBOOK = 35;
 
 const STOP_ADVICE: ReadonlyMap<string, string> = new Map([
   ['UNKNOWN_TOPIC', 'Create the topic, and the relay goes on by itself.'],
-  ['PERMISSION_DENIED', 'Give the relay a token with the right `produce` on that topic.'],
   [
     'WRITER_UNKNOWN',
     "An interrupted send might be stored already, so you must decide. Call the outbox's retry(id) to send it again, or skip(id) to delete it.",
@@ -67,6 +66,12 @@ export function* relayFindings(
 /** It names a topic and a group, so it is a finding of that topic, which only its watchers see. */
 function stopFinding(outbox: string, stop: OutboxStop): Finding {
   const { topic, group, groups, messageId, code, waitedMs } = stop;
+  if (topic === '')
+    return finding(
+      RUNBOOK,
+      `${outbox} can't send to a topic on which its relay has no right (${code}). A message has waited for ${about(waitedMs)}.`,
+      "The outbox's status() names the topic. Give the relay a token with the right `produce` on it.",
+    );
   const problem = [
     `${outbox} can't send to group ${JSON.stringify(group)} of topic ${topic} (${code}).`,
     `The message with the id ${messageId} has waited for ${about(waitedMs)}.`,

@@ -46,7 +46,7 @@ function cluster(featureLevel = FEATURE_LEVEL) {
         return result;
       },
     }) as unknown as ApiContext;
-  const callerOf = (name: string) => ({ identity: { name } }) as Caller;
+  const callerOf = (name: string) => ({ identity: { name, grants: [name === 'other' ? 'produce:other' : 'produce:*'] } }) as unknown as Caller;
   const { ForgetOutbox, ReportOutbox } = OUTBOX_WATCH_HANDLERS;
   return {
     state,
@@ -129,6 +129,22 @@ it('who knows only the name and the id of an outbox does not silence it', async 
   expect([causes(100), state.relays.length]).toEqual([['no-relay'], 2]);
 });
 
+it('a producer puts no words into the findings of a topic on which it has no right', async () => {
+  const { report, findings } = cluster();
+  await report(0, waiting(61_000, STOP), 'other');
+  await report(0, { key: '8', ...waiting(61_000, { ...STOP, topic: '' }) });
+  const denied = { topic: '', problem: expect.stringContaining('has no right (PERMISSION_DENIED)') };
+  expect(findings(0)).toMatchObject([denied, denied]);
+  expect(JSON.stringify(findings(0))).not.toMatch(/ann|m-1|orders/);
+});
+
+it('a quick repeat counts if it has a much longer wait', async () => {
+  const { report, causes } = cluster();
+  await report(0, {}, 'other');
+  await report(1, waiting(61_000));
+  expect(causes(1)).toEqual(['slow']);
+});
+
 it('an outbox stays until an operator ends it, unless it has reported only briefly', async () => {
   const { report, forget, causes, state } = cluster();
   await report(0);
@@ -171,6 +187,8 @@ it.each([
   [{ key: '' }, 'needs a key'],
   [{ name: 'n'.repeat(257) }, '256 characters'],
   [waiting(0, { ...STOP, group: 'g'.repeat(257) }), '256 characters'],
+  [waiting(0, { ...STOP, code: 'call skip()' }), 'codes and ids'],
+  [{ errorCode: '\u001b[2J' }, 'codes and ids'],
   [waiting(0, STOP, STOP, STOP, STOP), '3 stops'],
 ])('refuses the bad report %#', (fields, text) => expect(cluster().report(0, fields)).rejects.toThrow(text));
 

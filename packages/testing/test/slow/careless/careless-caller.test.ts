@@ -38,6 +38,8 @@ const INTERNAL = [
   'interrupt',
   'enter',
   'halt',
+  'holdAck',
+  'releaseAck',
   'giveBack',
   'detach',
   'splitTask',

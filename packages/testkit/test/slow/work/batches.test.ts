@@ -170,6 +170,37 @@ describe.each([
       await member.close();
     }));
 
+  it('wait for a call that ignores its time limit, and then get smaller', () =>
+    withWorkScene({ maxDeliveries: 1 }, async (scene) => {
+      await scene.send(valuesOf(8, 2), groupOf);
+      const table = new Table();
+      let [running, most] = [0, 0];
+      const handle: Handler = async (values) => {
+        most = Math.max(most, ++running);
+        await scene.sleep(values.length * 300);
+        table.write(values);
+        running--;
+      };
+      const member = start(scene, handle, { batch: 100, timeout: 1_000 });
+      await scene.sleep(30_000);
+      expect([most, table.sizes.at(-1), table.early, await parked(scene)]).toEqual([1, 2, [], []]);
+      expect(await explain(scene, 'g7')).toMatchObject({ settledSequence: 2 });
+      await member.close();
+    }));
+
+  it('find a message that hangs for ever, in spite of the time limit', () =>
+    withWorkScene({ lease: '2s', maxDeliveries: 3 }, async (scene) => {
+      await scene.send(valuesOf(8, 2), groupOf);
+      const table = new Table();
+      const handle: Handler = (values) => (values.includes('g5:2') ? new Promise(() => {}) : table.write(values));
+      for (let round = 0; round < 8; round++) {
+        const member = start(scene, handle, { batch: 100, timeout: 500 });
+        await scene.sleep(20_000);
+        member.crash();
+      }
+      expect([table.rows.size, table.early, await parked(scene)]).toEqual([15, [], ['g5']]);
+    }));
+
   it('find a message that kills the process, deep in its group', () =>
     withWorkScene({}, async (scene) => {
       await scene.send(valuesOf(20, 50), groupOf);
@@ -288,16 +319,17 @@ describe('a Work stream with batches', () => {
       expect(parts.every(({ token }) => (token?.counter ?? 0) > 0)).toBe(true);
     }));
 
-  it('gives a batch to others if it is not started, or its worker ignores the time limit', () =>
-    withWorkScene({ maxDeliveries: 1 }, async ({ send, worker, until }) => {
+  it('gives a batch back that is not started, and ends if one has no result long after its limit', () =>
+    withWorkScene({ lease: '5s' }, async ({ send, worker, until }) => {
       await send(['a1', 'b1']);
       const one = worker(1, { batch: 10, taskTimeoutMs: 1_000 });
       await until(() => one.tasks.length === 1);
       one.answer(one.tasks[0], { outcome: protocol.TASK_OUTCOME_NOT_STARTED });
       await until(() => one.tasks.length === 2);
+      expect(one.tasks[1]?.parts?.map(({ attempt }) => attempt)).toEqual([1, 1]);
       const next = worker(2, { concurrency: 2 }).finishAll();
       await until(() => next.seen.length === 2);
-      expect([next.seen.sort(), one.lost]).toEqual([['a1#1', 'b1#1'], [2]]);
+      expect([next.seen.sort(), one.lost, one.status]).toEqual([['a1#2', 'b1#2'], [2], 'DEADLINE']);
     }));
 
   it.each([
