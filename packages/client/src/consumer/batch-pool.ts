@@ -1,7 +1,6 @@
 import { TASK_MESSAGES_MAX } from '@seriatim/protocol';
 import type { ClientClock } from '../contracts/ports.ts';
 import { isPostpone } from '../contracts/postpone.ts';
-import { reasonOf } from '../contracts/reason.ts';
 import { outsideStep } from '../runtime/step-context.ts';
 import { BatchCall } from './batch-call.ts';
 import { type Batch, BatchQueue } from './batch-queue.ts';
@@ -24,6 +23,8 @@ export interface BatchPoolOptions {
   readonly size: number;
   readonly concurrency: number;
   readonly onFailed: (event: FailedEvent) => void;
+  /** Otherwise, a handler that can't take a whole batch would be slow, and nobody would know why. */
+  readonly onBatchFailed: (messages: number, error: unknown) => void;
 }
 
 /** A batch, from its first call to its last one. */
@@ -206,12 +207,8 @@ export class BatchPool {
     }
     this.#turns.delete(turn);
     this.#queue.end(turn.batch);
-    if (turn.unexplained === null) return;
-    // Otherwise, a handler that can't take a whole batch would only be slow, and nobody would know why.
-    const { messages } = turn.batch;
-    const { error: cause } = turn.unexplained;
-    const text = `a batch of ${messages.length} messages failed, but none of them alone: ${reasonOf(cause)}`;
-    this.#options.onFailed(failedEvent(messages[0] as DeliveredMessage, new Error(text, { cause })));
+    if (turn.unexplained !== null)
+      this.#options.onBatchFailed(turn.batch.messages.length, turn.unexplained.error);
   }
 
   /** The waiting messages of a slow batch's groups would fill the credit of the free handlers. */

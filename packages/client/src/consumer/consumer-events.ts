@@ -8,9 +8,9 @@ import type { SeriatimError } from '../contracts/error.ts';
 
 /**
  * Events of {@link Consumer.events}, with their arguments. The consumer writes a line to stderr for
- * `connected`, `disconnected`, `failed`, `parked`, `slow` and `fellBehind`, unless the application
- * listens to that event. It writes at most 10 lines per second. After a message's fifth failure,
- * it writes only those of attempts 8, 16, 32 and so on.
+ * `connected`, `disconnected`, `failed`, `batchFailed`, `parked`, `slow` and `fellBehind`, unless the
+ * application listens to that event. It writes at most 10 lines per second. After a message's fifth
+ * failure, it writes only those of attempts 8, 16, 32 and so on.
  */
 export interface ConsumerEvents {
   /** The consumer has its first connection, or one again after `disconnected`. */
@@ -22,6 +22,8 @@ export interface ConsumerEvents {
    * message can't be decoded.
    */
   failed: [FailedEvent];
+  /** A batch of so many messages failed, but none of them alone. If that is common, lower `batch`. */
+  batchFailed: [{ readonly topic: string; readonly messages: number; readonly error: unknown }];
   /** A message was rejected, or failed too often or too long. Its group waits for an operator. */
   parked: [ParkedEvent];
   /** A handler has run for `handlerWarning` of {@link Consumer.run}, and still runs. */

@@ -297,7 +297,14 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       concurrency,
       onFailed: (event: FailedEvent) => this.#reporter.tell('failed', event),
     };
-    if (batch !== undefined) this.#pool = new BatchPool({ ...shared, handler: call, size: batch });
+    if (batch !== undefined)
+      this.#pool = new BatchPool({
+        ...shared,
+        handler: call,
+        size: batch,
+        onBatchFailed: (messages, error) =>
+          this.#reporter.tell('batchFailed', { topic: this.topic, messages, error }),
+      });
     else
       this.#pool = new HandlerPool({
         ...shared,

@@ -26,6 +26,8 @@ const LINES: {
     attempt <= EARLY_ATTEMPTS || (attempt & (attempt - 1)) === 0 || error instanceof RejectMessage
       ? `${messageOf(message)} failed, attempt ${attempt}: ${reasonOf(error)}`
       : undefined,
+  batchFailed: ({ topic, messages, error }) =>
+    `a batch of ${messages} messages in topic ${topic} failed, but none of them alone: ${reasonOf(error)}`,
   parked: (event) =>
     `${messageOf(event)} is parked, and its group waits for an operator: ${reasonInOneLine(event.reason)}`,
   slow: (event) =>

@@ -50,16 +50,14 @@ it('a handler that postpones each message itself starts no search', async () => 
 
 it('reports a batch that fails although none of its messages does', async () => {
   const { consumer, failures, explain } = await setUp('a1', 'b1', 'c1', 'd1');
+  const batches: unknown[] = [];
+  consumer.events.on('batchFailed', (event) => batches.push(event));
   void consumer.run((messages) => (messages.splice(0).length > 2 ? new Error('too many rows') : null), {
     batch: 10,
   });
-  await vi.waitFor(() => expect(failures).toHaveLength(1));
+  await vi.waitFor(() => expect(batches).toHaveLength(1));
   await consumer.close();
-  expect(failures).toMatchObject([
-    {
-      message: expect.stringMatching(/^a batch of 4 messages failed, but none of them alone: too many rows/),
-    },
-  ]);
+  expect([failures, batches]).toEqual([[], [{ topic: 't', messages: 4, error: new Error('too many rows') }]]);
   expect(await explain('d')).toMatchObject({ settledSequence: 1, failures: 0 });
 });
 

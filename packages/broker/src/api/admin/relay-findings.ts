@@ -44,7 +44,7 @@ export function* relayFindings(
         yield finding(
           RUNBOOK,
           `A relay of ${outbox} can't use its database (${failure?.code || 'no answer'}).`,
-          "Check PostgreSQL, its locks and the network to it. The relay's log has the error. It goes on by itself.",
+          "The relay's log has the error. Check PostgreSQL, its tables, rights and locks, and the network to it. The relay goes on when the cause is gone.",
         );
         break;
       case 'stopped-group':
