@@ -34,8 +34,8 @@ interface Turn {
   readonly parts: DeliveredMessage[][];
   /** Monotonic milliseconds. */
   readonly since: number;
-  /** The error of its first call, unless a single message has explained it. */
-  unexplained: Failure | null;
+  /** The first one of a call with several messages. */
+  failure: Failure | null;
 }
 
 interface Failure {
@@ -133,7 +133,7 @@ export class BatchPool {
   #newTurn(now: number): Turn | null {
     const batch = this.#queue.take(now);
     if (batch === null) return null;
-    const turn = { batch, parts: [batch.messages], since: now, unexplained: null };
+    const turn = { batch, parts: [batch.messages], since: now, failure: null };
     this.#turns.add(turn);
     return turn;
   }
@@ -190,12 +190,11 @@ export class BatchPool {
   #failed(turn: Turn, task: Task, error: unknown): void {
     const open = task.filter((message) => !message.settled);
     if (task.length === 1) {
-      turn.unexplained = null;
       if (!isPostpone(error)) this.#options.onFailed(failedEvent(task[0], error));
       settleWith(error, task[0]);
       return;
     }
-    if (task.length === turn.batch.messages.length && !isPostpone(error)) turn.unexplained = { error };
+    if (!isPostpone(error)) turn.failure ??= { error };
     const half = Math.ceil(open.length / 2);
     turn.parts.push(open.slice(half), open.slice(0, half));
   }
@@ -207,8 +206,9 @@ export class BatchPool {
     }
     this.#turns.delete(turn);
     this.#queue.end(turn.batch);
-    if (turn.unexplained !== null)
-      this.#options.onBatchFailed(turn.batch.messages.length, turn.unexplained.error);
+    const { messages } = turn.batch;
+    if (turn.failure !== null && messages.every(({ lease, sequence }) => lease.ackTo >= sequence))
+      this.#options.onBatchFailed(messages.length, turn.failure.error);
   }
 
   /** The waiting messages of a slow batch's groups would fill the credit of the free handlers. */
