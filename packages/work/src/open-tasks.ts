@@ -150,7 +150,9 @@ export class OpenTasks {
   /** True if a batch that was sent this long ago still keeps groups from other workers. */
   hasBatchSince(milliseconds: number): boolean {
     const before = this.#clock.now() - milliseconds;
-    return [...this.#sent.values()].some((task) => task.batch !== null && task.sentAt < before && !isSettled(task));
+    return [...this.#sent.values()].some(
+      (task) => task.batch !== null && task.sentAt < before && !isSettled(task),
+    );
   }
 
   /** Gives up the tasks of some partitions, and counts no failure. */

@@ -145,8 +145,10 @@ export class Inbox<Database extends Queryable = Queryable> {
         for (const message of delivered) message.holdAck();
         try {
           // The handler gets a copy, because it may change its array.
-          const result = await this.#commit(batch, (messages[0] as HandledMessage).signal, (added, transaction) =>
-            handle((isArray ? [...added] : given) as Given, transaction),
+          const result = await this.#commit(
+            batch,
+            (messages[0] as HandledMessage).signal,
+            (added, transaction) => handle((isArray ? [...added] : given) as Given, transaction),
           );
           isCommitted = true;
           return result;

@@ -1,6 +1,12 @@
 /** The calls of the service OutboxWatch. */
 import { createHash } from 'node:crypto';
-import { type OutboxStop, type OutboxWatchMethod, RefusalError, type ReportOutboxRequest, TOPIC_NAME } from '@seriatim/protocol';
+import {
+  type OutboxStop,
+  type OutboxWatchMethod,
+  RefusalError,
+  type ReportOutboxRequest,
+  TOPIC_NAME,
+} from '@seriatim/protocol';
 import { allows } from '@seriatim/protocol/grants';
 import { escapeControls } from '@seriatim/protocol/words';
 import { RELAYS_LEVEL } from '../../meta/levels.ts';

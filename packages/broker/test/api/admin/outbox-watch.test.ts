@@ -46,7 +46,8 @@ function cluster(featureLevel = FEATURE_LEVEL) {
         return result;
       },
     }) as unknown as ApiContext;
-  const callerOf = (name: string) => ({ identity: { name, grants: [name === 'other' ? 'produce:other' : 'produce:*'] } }) as unknown as Caller;
+  const callerOf = (name: string) =>
+    ({ identity: { name, grants: [name === 'other' ? 'produce:other' : 'produce:*'] } }) as unknown as Caller;
   const { ForgetOutbox, ReportOutbox } = OUTBOX_WATCH_HANDLERS;
   return {
     state,

@@ -192,7 +192,8 @@ describe.each([
     withWorkScene({ lease: '2s', maxDeliveries: 3 }, async (scene) => {
       await scene.send(valuesOf(8, 2), groupOf);
       const table = new Table();
-      const handle: Handler = (values) => (values.includes('g5:2') ? new Promise(() => {}) : table.write(values));
+      const handle: Handler = (values) =>
+        values.includes('g5:2') ? new Promise(() => {}) : table.write(values);
       for (let round = 0; round < 8; round++) {
         const member = start(scene, handle, { batch: 100, timeout: 500 });
         await scene.sleep(20_000);
