@@ -125,7 +125,7 @@ it("shows the acknowledgement of a batch in each message's trace", async () => {
   const { clock, consumer, send, spans, counts } = setUpTelemetry();
   await send('1', '2');
   const worker = consumer();
-  (await clock.until(deliveriesOf(worker).next())).value?.ack();
+  for (const message of (await clock.until(deliveriesOf(worker).next())).value ?? []) message.ack();
   await clock.until(worker.close());
   expect(parentsOf(spans('ack t'))).toEqual(idsOf(spans('send t')));
   expect(await counts('messaging.client.consumed.messages')).toEqual({ ok: 2 });

@@ -38,7 +38,7 @@ import { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
 import { LeaseKeeper } from './lease-keeper.ts';
 import { LeaseRegistry } from './lease-registry.ts';
-import { BatchIterator, type ConsumedBatch, MessageIterator } from './message-iterator.ts';
+import { DeliveryIterator, MessageIterator } from './message-iterator.ts';
 import { Pulse } from './pulse.ts';
 import { endsLease, kindName, type SentRow, settles } from './settlement-ledger.ts';
 import type { ConsumerStatus } from './status-watch.ts';
@@ -54,7 +54,7 @@ interface Parts {
   readonly intake: Intake;
   readonly reporter: EventReporter;
   readonly suspects: SuspectGate;
-  readonly deliveries: () => AsyncIterableIterator<ConsumedBatch, undefined>;
+  readonly deliveries: () => AsyncIterableIterator<ConsumedMessage[], undefined>;
 }
 
 const parts = new WeakMap<Consumer, Parts>();
@@ -66,7 +66,7 @@ export function trustSuspects(consumer: Consumer): void {
 }
 
 /** For a consumer that only passes messages on. Gives them as they come from the brokers. */
-export const deliveriesOf = (consumer: Consumer): AsyncIterableIterator<ConsumedBatch, undefined> =>
+export const deliveriesOf = (consumer: Consumer): AsyncIterableIterator<ConsumedMessage[], undefined> =>
   (parts.get(consumer) as Parts).deliveries();
 
 /** How a node steers the consumer of a remote worker. */
@@ -196,7 +196,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       reporter: this.#reporter,
       suspects: this.#suspects,
       identity,
-      deliveries: () => new BatchIterator(...this.#beginLoop()),
+      deliveries: () => new DeliveryIterator(...this.#beginLoop()),
     });
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
     this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);

@@ -28,7 +28,7 @@ import { type IdContent, idContentOf, setOwnId } from '../contracts/lazy-id.ts';
 import { type PostponeOptions, postponeDelay, readPostponeOptions } from '../contracts/postpone.ts';
 import { detailedReasonOf, reasonOf } from '../contracts/reason.ts';
 import { type FiredTimer, firedTimerOf } from '../contracts/timer.ts';
-import { type SettleStart, type TypedChannel, tracingChannel } from '../contracts/tracing.ts';
+import { type SettleStart, tracingChannel } from '../contracts/tracing.ts';
 import type { CreditAccount } from './credit.ts';
 import type { Failure, Lease } from './lease.ts';
 import { extension, NACK_OPTIONS } from './settlement-input.ts';
@@ -37,7 +37,7 @@ import { extension, NACK_OPTIONS } from './settlement-input.ts';
 const QUIET_KEPT_MILLISECONDS = 300;
 
 /** Tells tracing tools of each settlement. */
-export const settleChannel: TypedChannel<'seriatim:settle:start'> = tracingChannel('seriatim:settle:start');
+const settleChannel = tracingChannel('seriatim:settle:start');
 const settleEndChannel = tracingChannel('seriatim:settle:end');
 
 /** A run of one group. */

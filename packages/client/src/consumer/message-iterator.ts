@@ -1,7 +1,7 @@
 import type { ConsumedMessage } from '../contracts/consumed-message.ts';
 import type { SeriatimError } from '../contracts/error.ts';
 import { tracingChannel } from '../contracts/tracing.ts';
-import { type DeliveredMessage, type DeliveredRun, type Delivery, settleChannel } from './delivery.ts';
+import type { DeliveredMessage, DeliveredRun, Delivery } from './delivery.ts';
 import { WAITING_MILLISECONDS_MAX } from './demand.ts';
 import type { Intake } from './intake.ts';
 import type { Lease } from './lease.ts';
@@ -145,53 +145,24 @@ function cursorOf(delivery: Delivery | null): Cursor | null {
   return delivery === null ? null : { delivery, run: 0 };
 }
 
-/** Messages of one partition that arrived together, sorted into groups. */
-export class ConsumedBatch implements Iterable<ConsumedMessage> {
-  readonly partition: number;
-  readonly messages: readonly ConsumedMessage[];
-  /** The runs that gave messages. The others were dropped, and must not be acknowledged. */
-  readonly #runs: DeliveredRun[] = [];
-
-  /** @hidden `now`: monotonic milliseconds. */
-  constructor(delivery: Delivery, now: number) {
-    const messages: DeliveredMessage[] = [];
-    for (const run of delivery.runs) {
-      const before = messages.length;
-      for (let message = run.take(now); message !== null; message = run.take(now)) messages.push(message);
-      if (messages.length > before) this.#runs.push(run);
-    }
-    this.partition = delivery.partition;
-    this.messages = messages;
-    if (receiveChannel.hasSubscribers) for (const message of messages) received(message);
-  }
-
-  [Symbol.iterator](): Iterator<ConsumedMessage> {
-    return this.messages[Symbol.iterator]();
-  }
-
-  /**
-   * Acknowledges all messages of the batch, and all earlier ones in their groups. It takes one step
-   * per group, not one per message.
-   */
-  ack(): void {
-    // Each message has its own trace, and each trace shows the acknowledgement.
-    if (settleChannel.hasSubscribers) for (const message of this.messages) message.ack();
-    for (const run of this.#runs) run.lease.ack(run.lastSequence);
-  }
-}
-
 /**
- * Gives one delivery after another, each as a batch. It asks for as much as the credit allows,
+ * Gives the messages of one delivery after another. It asks for as much as the credit allows,
  * because the application works on many messages at a time.
  */
-export class BatchIterator extends TakingIterator<ConsumedBatch> {
+export class DeliveryIterator extends TakingIterator<ConsumedMessage[]> {
   protected override wait(): void {
     this.intake.demand.ready(Number.POSITIVE_INFINITY);
   }
 
-  protected override take(): ConsumedBatch | null {
+  protected override take(): ConsumedMessage[] | null {
     const delivery = this.intake.take();
-    return delivery === null ? null : new ConsumedBatch(delivery, this.intake.touch());
+    if (delivery === null) return null;
+    const now = this.intake.touch();
+    const messages: DeliveredMessage[] = [];
+    for (const run of delivery.runs)
+      for (let message = run.take(now); message !== null; message = run.take(now)) messages.push(message);
+    if (receiveChannel.hasSubscribers) for (const message of messages) received(message);
+    return messages;
   }
 
   protected override leave(): void {}

@@ -283,9 +283,9 @@ describe('Consumer, message by message', () => {
     let count = 0;
     const all = async (): Promise<void> => {
       for await (const batch of deliveriesOf(member)) {
-        for (const message of batch) expect(message.partition).toBe(batch.partition);
-        count += batch.messages.length;
-        batch.ack();
+        for (const message of batch) expect(message.partition).toBe(batch[0]?.partition);
+        count += batch.length;
+        for (const message of batch) message.ack();
         if (count === 40) break;
       }
     };

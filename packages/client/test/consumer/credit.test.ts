@@ -66,10 +66,10 @@ describe('Consumer', () => {
       }
       return sum;
     };
-    expect(given()).toBeLessThanOrEqual(30 + (first?.messages.length ?? 0));
+    expect(given()).toBeLessThanOrEqual(30 + (first?.length ?? 0));
     expect(given()).toBeGreaterThan(20);
     await loop.return?.();
-    await clock.until(take(member, 600 - (first?.messages.length ?? 0), (message) => message.ack()));
+    await clock.until(take(member, 600 - (first?.length ?? 0), (message) => message.ack()));
     for (const stream of subscriptions.streams) expect(stream.creditMax).toBeLessThanOrEqual(30);
     await clock.until(member.close());
   });

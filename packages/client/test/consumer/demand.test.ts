@@ -119,7 +119,7 @@ describe('Consumer.batches', () => {
     let batches = 0;
     const loop = (async () => {
       for await (const batch of deliveriesOf(member)) {
-        batch.ack();
+        for (const message of batch) message.ack();
         await clock.sleep(++batches < 19 ? 1000 : 60_000);
       }
     })();

@@ -48,7 +48,7 @@ export const MEMBERS = {
   deliveries: (surroundings) => {
     const consumer = consumerOf(surroundings);
     const loop = async (): Promise<void> => {
-      for await (const { messages } of deliveriesOf(consumer)) await settleEach(surroundings, messages);
+      for await (const messages of deliveriesOf(consumer)) await settleEach(surroundings, messages);
     };
     const looping = loop();
     return () => {

@@ -73,13 +73,10 @@ it('a batch does not acknowledge the messages that a pause has recalled', () =>
     await sleep(500);
     await subscriptions.pause(topic, subscription, { group: 'a' });
     const second = await batches.next();
-    expect([first, second].map(({ value }) => value?.messages.map((one) => `${one.value}`))).toEqual([
-      ['a1'],
-      ['b1'],
-    ]);
-    second.value?.ack();
-    expect(first.value?.messages[0]?.settled).toBe(false);
-    first.value?.ack();
+    expect([first, second].map(({ value }) => value?.map((one) => `${one.value}`))).toEqual([['a1'], ['b1']]);
+    second.value?.[0]?.ack();
+    expect(first.value?.[0]?.settled).toBe(false);
+    first.value?.[0]?.ack();
     await consumer.close();
     expect(await groups.get(topic, subscription, 'a')).toMatchObject({ settledSequence: 1 });
   }));
