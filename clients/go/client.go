@@ -99,10 +99,20 @@ func (c *Client) Shutdown(ctx context.Context) error {
 
 // Close ends the workers at once, waits for the pending sends, and then ends all other calls with
 // [ErrClosed]. It returns a [*LossError] if sends were lost. [Client.Shutdown] lets the handlers
-// finish first, and has a time limit.
+// finish first, and has a time limit. After both, unfinished messages count no failure.
 func (c *Client) Close() error {
-	c.endWork()
+	c.endWorkers()
 	return c.closeProducers(context.Background())
+}
+
+// endWorkers waits until the nodes know that the workers have not crashed, but for no handler.
+func (c *Client) endWorkers() {
+	c.endWork()
+	ctx, cancel := context.WithTimeout(context.Background(), leaveMax)
+	defer cancel()
+	for _, w := range snapshot(&c.partsMu, c.workers) {
+		await(ctx, w.left)
+	}
 }
 
 // closeProducers ends the client when its sends are done.

@@ -3,6 +3,7 @@ package seriatim
 import (
 	"context"
 	"errors"
+	"io"
 	"log/slog"
 	"net"
 	"reflect"
@@ -213,8 +214,15 @@ func (n *fakeNode) Work(stream pb.Workers_WorkServer) error {
 	}
 	s := &workStream{stream, n.t, first.Open, make(chan *pb.WorkRequest, 100), make(chan error, 1), nil}
 	go func() {
-		for request, err := stream.Recv(); err == nil; request, err = stream.Recv() {
+		request, err := stream.Recv()
+		for ; err == nil; request, err = stream.Recv() {
 			s.requests <- request
+		}
+		if err == io.EOF { // As a node does, it ends the stream after the last request.
+			select {
+			case s.end <- nil:
+			default:
+			}
 		}
 	}()
 	select {

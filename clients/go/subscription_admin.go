@@ -54,8 +54,8 @@ type SubscriptionOption func(*seriatimadmin.CreateSubscriptionRequest)
 const Forever = seriatimadmin.Forever
 
 // WithRetryFor retries a failing message for this long, or [Forever], before it is poison.
-// MaxDeliveries then counts only crashes of workers, and the pauses are spread at random.
-// With 0, MaxDeliveries counts all failures.
+// MaxDeliveries then has no effect, and the pauses are spread at random. With 0, MaxDeliveries
+// limits the failures.
 func WithRetryFor(limit time.Duration) SubscriptionOption {
 	return func(request *seriatimadmin.CreateSubscriptionRequest) { request.RetryFor = limit }
 }

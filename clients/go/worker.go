@@ -26,7 +26,8 @@ type WorkerOptions struct {
 	TaskTimeout time.Duration
 
 	// StopTimeout limits how long a stop waits for the handlers. After it, their contexts end, and
-	// the worker ends with [ErrDeadline] without them. Default: no limit.
+	// the worker ends with [ErrDeadline] without them. Their messages come again, and count no
+	// failure. Default: no limit.
 	StopTimeout time.Duration
 }
 
@@ -50,6 +51,7 @@ type Worker struct {
 	stop     context.CancelFunc
 	aborting context.Context // Ends when the stop has taken too long.
 	abort    context.CancelFunc
+	left     chan struct{} // Closed when its last stream has ended. Handlers might still run.
 	ended    chan struct{}
 	err      error // Set before ended is closed.
 }
@@ -59,7 +61,7 @@ func (c *Client) newWorker(config WorkerConfig, stopTimeout time.Duration, invok
 	w.invalid = config.check(stopTimeout)
 	w.stopping, w.stop = context.WithCancel(context.Background())
 	w.aborting, w.abort = context.WithCancel(context.Background())
-	w.ended = make(chan struct{})
+	w.left, w.ended = make(chan struct{}), make(chan struct{})
 	w.status.set(WorkerStatus{State: WorkerDisconnected})
 	w.pool.concurrency = int(max(config.Concurrency, 1))
 	w.pool.claims = map[taskKey]struct{}{}
@@ -126,7 +128,7 @@ func (w *Worker) Wait(ctx context.Context) error {
 
 // Shutdown stops the worker, waits until its tasks are finished, and gives the worker's error. When
 // ctx ends first, it cancels the handlers' contexts, and returns without waiting for them. Their
-// messages come again. A handler must call it in a new goroutine.
+// messages come again, and count no failure. A handler must call it in a new goroutine.
 func (w *Worker) Shutdown(ctx context.Context) error {
 	if w.started.CompareAndSwap(false, true) {
 		w.end(nil)
@@ -167,6 +169,7 @@ func (w *Worker) run(report func(error)) {
 	defer context.AfterFunc(w.caller, w.stop)()
 	go w.limitStop()
 	err := w.serveStreams()
+	close(w.left)
 	if err != nil {
 		report(err) // At once, because a handler might never return.
 	}

@@ -165,7 +165,8 @@ func (w *Worker) callHandler(j *job, own *handlerContext) {
 		if j.result.Outcome == pb.TaskOutcome_TASK_OUTCOME_POSTPONED && !isOfMerge {
 			err = nil // It is no failure.
 		}
-		if err != nil && (j.result.Outcome != pb.TaskOutcome_TASK_OUTCOME_FAILED || isLogged(j.task.Attempt)) {
+		isRepeat := j.result.Outcome == pb.TaskOutcome_TASK_OUTCOME_FAILED && !isLogged(j.task.Attempt)
+		if err != nil && !isRepeat && !j.cancelled.Load() { // The result of a lost task counts nothing.
 			w.client.log.Warn("seriatim: a task failed", slices.Concat(
 				[]any{"topic", w.config.Topic, "subscription", w.config.Subscription},
 				j.logFields(j.result.DoneMessages), []any{"error", err.Error()})...)

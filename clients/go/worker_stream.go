@@ -5,6 +5,7 @@ import (
 	"io"
 	"runtime"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc/metadata"
@@ -16,6 +17,9 @@ const resultBytesTarget = 2 << 20
 
 const requestResultsMax = 1024
 
+// A worker that gives up its tasks waits this long for the node to end the stream.
+const leaveMax = time.Second
+
 // taskStream is one Work stream of a worker. One goroutine reads it, and another one writes it.
 type taskStream struct {
 	worker      *Worker
@@ -24,6 +28,8 @@ type taskStream struct {
 	accepted    bool          // A response has come.
 	hasMetSteps bool          // A worker that refuses steps has got a task of one.
 	wake        chan struct{} // Tells the writer that there is something to send.
+	isOpen      atomic.Bool   // The node might have sent tasks.
+	isLeaving   atomic.Bool   // The worker gives up its tasks.
 
 	// Guarded by the pool's lock.
 	jobs      map[uint64]*job // Tasks without a result, by their id.
@@ -45,8 +51,9 @@ func (s *taskStream) serve() *Error {
 	w := s.worker
 	ctx, cancel := context.WithCancelCause(w.values)
 	defer cancel(nil)
-	defer context.AfterFunc(w.client.working, func() { cancel(nil) })()
-	defer context.AfterFunc(w.aborting, func() { cancel(nil) })()
+	leave := func() { s.leave(func() { cancel(nil) }) }
+	defer context.AfterFunc(w.client.working, leave)()
+	defer context.AfterFunc(w.aborting, leave)()
 	silence := time.AfterFunc(silenceMax, func() { cancel(errNoAnswer) })
 	defer silence.Stop()
 	heartbeat := expectIn(heartbeatLate)
@@ -59,6 +66,18 @@ func (s *taskStream) serve() *Error {
 			return heartbeat.renew(heartbeatLate + extraWait)
 		})
 	})
+}
+
+// leave sends stop and ends the requests, so that the node ends the stream and blames no message.
+// A cancel could overtake the stop, so it is only for a node that does not answer.
+func (s *taskStream) leave(cancel func()) {
+	s.isLeaving.Store(true)
+	if !s.isOpen.Load() {
+		cancel()
+		return
+	}
+	s.notify()
+	time.AfterFunc(leaveMax, cancel)
 }
 
 // exchange opens the stream, and reads it.
@@ -76,10 +95,14 @@ func (s *taskStream) exchange(
 	if err != nil {
 		return statusError(err, nil)
 	}
+	s.isOpen.Store(true)
 	_ = stream.Send(&pb.WorkRequest{Open: w.open()}) // If a send fails, Recv gives the reason.
 	go s.write(ctx, stream)
 	for {
 		response, err := stream.Recv()
+		if err != nil && s.isLeaving.Load() {
+			return errClosed.with(Unknown)
+		}
 		if err == io.EOF && w.isStopping() {
 			return nil
 		}
@@ -152,7 +175,12 @@ func (s *taskStream) write(ctx context.Context, stream pb.Workers_WorkClient) {
 	defer context.AfterFunc(s.worker.stopping, s.notify)()
 	for await(ctx, s.wake) {
 		runtime.Gosched() // Handlers that are about to return add their results.
+		isLast := s.isLeaving.Load()
 		if request := s.nextRequest(); request != nil && stream.Send(request) != nil {
+			return
+		}
+		if isLast {
+			_ = stream.CloseSend()
 			return
 		}
 	}
@@ -164,7 +192,7 @@ func (s *taskStream) nextRequest() *pb.WorkRequest {
 	pool.mu.Lock()
 	defer pool.mu.Unlock()
 	request := &pb.WorkRequest{Results: s.takeResults()}
-	if !s.sentStop && s.worker.stopping.Err() != nil {
+	if !s.sentStop && (s.worker.stopping.Err() != nil || s.isLeaving.Load()) {
 		request.Stop, s.sentStop = true, true
 	}
 	if s.hasStatus {

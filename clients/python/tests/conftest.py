@@ -66,12 +66,14 @@ class Stream:
 
     def __init__(self, requests):
         self.opening, self.responses, self.requests = next(requests).open, queue.Queue(), queue.Queue()
+        self.has_ended = threading.Event()
         threading.Thread(target=self._read, args=(requests,), daemon=True).start()
 
     def _read(self, requests):
         with contextlib.suppress(grpc.RpcError):
             for request in requests:
                 self.requests.put(request)
+        self.has_ended.set()
         self.responses.put(None)
 
     def give(self, number, group, *values, **fields):

@@ -112,7 +112,7 @@ def test_a_handler_that_catches_the_end_of_its_loop_acknowledges_nothing(node, s
     assert began.wait(WAIT)
     ends.set()
     results = [*stream.next().results, *stream.next().results]  # The other request is the stop.
-    assert [one.outcome for one in results] == [api.TASK_OUTCOME_FAILED]
+    assert [one.outcome for one in results] == [api.TASK_OUTCOME_NOT_STARTED]
     stream.end()
     ended.result(WAIT)
     asyncio.run(client.close())

@@ -21,6 +21,7 @@ from seriatim.v1.work_pb2 import (
     TASK_OUTCOME_FAILED,
     TASK_OUTCOME_POSTPONED,
     TASK_OUTCOME_REJECTED,
+    WorkRequest,
     WorkResponse,
 )
 
@@ -286,6 +287,7 @@ def test_never_acknowledges_a_handler_that_has_not_run(node, client, start):
         ended, stream = start(Worker(client, "t", "s", handler).run), node.stream()
         stream.give(1, "g", b"a")
         assert "has not run" in ended.exception(WAIT).text
+        assert stream.next() == WorkRequest(stop=True)
         assert stream.requests.empty()
 
 

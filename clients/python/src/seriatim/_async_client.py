@@ -5,12 +5,14 @@ from pathlib import Path
 from typing import Any, Self, TypeVar, overload
 
 from ._async_topic import AsyncTopic
+from ._awaiting import in_thread
 from ._client import Client
 from ._closing import keeping
 from ._codecs import Codec
 from ._errors import SendsLostError
 from ._producer import Producer, flush_all_async
 from ._tracing import Tracing
+from ._working.stream import wait_for_ends
 from .admin import AsyncAdmin
 
 V = TypeVar("V")
@@ -59,7 +61,8 @@ class AsyncClient:
 
     async def close(self) -> None:
         """Flushes, and disconnects. A worker or a reader that still runs ends with CLOSED."""
-        self._blocking._is_closing = True
+        if streams := self._blocking._begin_close():
+            await in_thread(self._blocking._link.pool, lambda: wait_for_ends(streams))
         try:
             await flush_all_async(self._blocking._producers, closes=True)
         except SendsLostError:

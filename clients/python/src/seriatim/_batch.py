@@ -77,7 +77,15 @@ async def _unless_cancelled(call: Coroutine[Any, Any, object]) -> object:
 
     The handler gets a task of its own, because its timeouts and task groups cancel that task too.
     """
-    result = await asyncio.create_task(call)
+    result = await asyncio.create_task(_returning_exit(call))
     if (own := asyncio.current_task()) and own.cancelling():
         raise asyncio.CancelledError
     return result
+
+
+async def _returning_exit(call: Coroutine[Any, Any, object]) -> object:
+    """An exit would end the loop at once. So the job must raise it, in its own task."""
+    try:
+        return await call
+    except SystemExit as error:
+        return error

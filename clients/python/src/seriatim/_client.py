@@ -20,6 +20,8 @@ from ._tracing import Tracing
 from ._transport.credentials import Credentials
 from ._transport.link import Link
 from ._transport.stream_watch import StreamWatch
+from ._working.session import Session
+from ._working.stream import Stream, wait_for_ends
 from .admin import Admin
 from .admin._invoker import Invoker
 
@@ -65,6 +67,7 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
         self._merges = StateMerges(self._link)
         self._tracing = tracing
         self._producers: weakref.WeakSet[Producer] = weakref.WeakSet()
+        self._sessions: weakref.WeakSet[Session] = weakref.WeakSet()
         self._shared_producer: Producer | None = None
         self._is_closing = False
         self._lock = threading.RLock()
@@ -124,8 +127,13 @@ class Client(contextlib.AbstractContextManager["Client"], contextlib.AbstractAsy
             self._shared_producer = self._shared_producer or Producer(self)
             return self._shared_producer
 
-    def _close(self) -> None:
+    def _begin_close(self) -> list[Stream]:
+        """Ends the workers first, so that no handler counts a failure for a closed producer."""
         self._is_closing = True
+        return [stream for session in list(self._sessions) if (stream := session.abandon())]
+
+    def _close(self) -> None:
+        wait_for_ends(self._begin_close())
         try:
             flush_all(self._producers, closes=True)
         except SendsLostError:

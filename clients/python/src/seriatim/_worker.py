@@ -46,7 +46,8 @@ class Worker:
         messages_per_task: The most messages that one call of the handler gets.
         task_timeout: The time until a task fails and is cancelled. None or 0: no limit. The
             handler keeps its slot and its group until it returns.
-        stop_timeout: The time that a stop waits before it cancels the handlers.
+        stop_timeout: The time that a stop waits before it cancels the handlers. Their messages come
+            again, and count no failure.
         executor: Runs the plain handlers, in place of the worker's own threads. You shut it down.
     """
 
@@ -194,6 +195,7 @@ class Worker:
             batch=self._batch,
         )
         require(self._started.acquire(blocking=False), "a worker runs only once", "CLOSED")
+        self.client._sessions.add(self._session)
         tracing = self.client._tracing
         start_span = functools.partial(tracing.start_process, self.topic, self.subscription) if tracing else None
         context = contextvars.copy_context()

@@ -123,6 +123,11 @@ class Dispatcher:
         self._on_end(error)
         self.end(job, None)
 
+    def crash(self) -> None:
+        """Breaks the stream without a stop, so that the node counts a crash."""
+        if stream := self._stream:
+            stream.close()
+
     def resume(self, job: Job) -> None:
         self._start_in_threads([job], lambda job: job.resume)
 

@@ -4,6 +4,7 @@ import asyncio
 import contextlib
 import contextvars
 import inspect
+import sys
 import threading
 import time
 from collections.abc import Callable, Coroutine
@@ -77,6 +78,7 @@ class Job:
     _future: asyncio.Future[None] | None = None
     _end_span: Callable[[BaseException | None], None] | None = None
     _merge_cancelled: Future[None] | None = None
+    _is_interrupted = False  # The program has cancelled the handler during a stop.
     _is_ahead = False  # The task has more messages than one call gets.
     _chain: StepChain | None = None  # Those calls are steps.
     # The first call sets these.
@@ -244,7 +246,17 @@ class Job:
             future.cancel()
 
     def _end_on_loop(self, future: asyncio.Future[None]) -> None:
-        self._go_on(asyncio.CancelledError() if future.cancelled() else future.exception())
+        if not future.cancelled():
+            if isinstance(future.exception(), SystemExit) and self._has_several():
+                self._owner.crash()  # A failure would only split the task, and this worker ends.
+            self._go_on(future.exception())
+            return
+        # A program that ends cancels all its tasks. With `sys.exit`, the handler may be the cause.
+        self._is_interrupted = self._setup.is_stopping and not isinstance(sys.exception(), SystemExit)
+        self._go_on(asyncio.CancelledError())
+
+    def _has_several(self) -> bool:
+        return self._call_end - self.done != 1
 
     def _go_on(self, error: BaseException | None) -> None:
         self._future = None
@@ -268,7 +280,9 @@ class Job:
                 answer = self._with_effects(task)
             except Exception as invalid:
                 error = invalid
-        if error is not None:
+        if self._is_interrupted:
+            answer = api.TaskResult(task=self.id, outcome=api.TASK_OUTCOME_NOT_STARTED, done_messages=self.done)
+        elif error is not None:
             answer = self._failed(task, error)
         elif self._call_end < self._length:
             self.done = self._call_end
@@ -328,5 +342,7 @@ class Owner(Protocol):
     def answer_step(self, job: Job, answer: Answer) -> None: ...
 
     def abort(self, job: Job, error: BaseException) -> None: ...
+
+    def crash(self) -> None: ...
 
     def resume(self, job: Job) -> None: ...

@@ -1,8 +1,10 @@
 """The life of a worker: it opens one stream after the other, watches each, and stops."""
 
+import atexit
 import contextlib
 import itertools
 import math
+import os
 import queue
 import threading
 import time
@@ -23,7 +25,7 @@ from .._worker_status import WorkerState, WorkerStatus
 from ..v1 import work_pb2 as api
 from .dispatcher import Dispatcher
 from .job import Setup
-from .stream import Stream
+from .stream import Stream, wait_for_ends
 
 SILENCE_SECONDS_MAX = 5
 TICK_SECONDS = 0.1
@@ -44,6 +46,7 @@ class Session:
         self._has_refused = False
         self._link = link
         self._id = uuid.uuid4()
+        self._process = os.getpid()
         self._stream_numbers = itertools.count(1)
         # It has streams that have ended, and fatal errors. None only wakes the thread.
         self._events: queue.SimpleQueue[object] = queue.SimpleQueue()
@@ -57,12 +60,20 @@ class Session:
         self._stop_by = min(self._stop_by, time.monotonic() + min(timeout, threading.TIMEOUT_MAX))
         if self._setup:
             self._setup.is_stopping = True
+        if stream := self._stream:
+            stream.stop()
         self._events.put(None)
+
+    def abandon(self) -> Stream | None:
+        """Ends the worker with CLOSED, and takes no lock. Gives the stream for `wait_for_ends`."""
+        self._events.put(SeriatimError("CLOSED", "the client is closed"))
+        return self._leave()
 
     def serve(self, opening: api.WorkOpen, setup: Setup, executor: Executor | None, stop_timeout: float) -> None:
         self._opening, self._setup = opening, setup
         self._name = setup.name
         self._dispatcher = Dispatcher(setup, opening.concurrency, executor, self._events.put)
+        atexit.register(self._leave_at_exit)
         try:
             while self._stop_by == math.inf:
                 until = time.monotonic() + self._connect()
@@ -78,7 +89,23 @@ class Session:
             log.error("%s has ended: %s", self._name, error)
             raise
         finally:
+            atexit.unregister(self._leave_at_exit)
             self._finish(stop_timeout)
+
+    def _leave(self) -> Stream | None:
+        """Tells the node that the worker gives up its tasks, and has not crashed."""
+        stream, loop = self._stream, self._setup and self._setup.loop
+        if stream is None or self._process != os.getpid():
+            return None
+        if loop and not loop.is_running():  # A handler's `sys.exit` ends the loop. That is a crash.
+            return None
+        stream.leave()
+        return stream
+
+    def _leave_at_exit(self) -> None:
+        if stream := self._leave():
+            self.stop(0)
+            wait_for_ends([stream])
 
     def _finish(self, stop_timeout: float) -> None:
         """Waits for the handlers that still run."""
@@ -109,9 +136,7 @@ class Session:
                     start_thread(self._read, stream)
                     self._watch(node, stream)
                 finally:
-                    stream.close()
-                    self._dispatcher.detach()
-                    self._disconnect(None)
+                    self._end_stream(stream)
         except SeriatimError as error:
             self._disconnect(error)
             # A node ends the stream of a revoked token. The supplier may have a new one.
@@ -126,16 +151,24 @@ class Session:
             return error.retry_after_seconds + pause_seconds(self._failures)
         return pause_seconds(0)
 
+    def _end_stream(self, stream: Stream) -> None:
+        try:
+            self._dispatcher.detach()
+            if self._leave():
+                wait_for_ends([stream])
+        finally:
+            stream.close()
+            self._disconnect(None)
+
     def _watch(self, node: Connection, stream: Stream) -> None:
         """Returns when the stream has ended in order, or the time limit of a stop is over."""
         patience = min(UNSTARTED_SECONDS_MAX, self._opening.task_timeout_ms / 2000 or math.inf)
-        silent_seconds, responses, is_stop_sent, now = 0.0, 0, False, time.monotonic()
+        silent_seconds, responses, now = 0.0, 0, time.monotonic()
         while self._tick(stream):
             require(not self._link.is_closed, "the client is closed", "CLOSED")
             before, now = now, time.monotonic()
-            if self._stop_by < math.inf and not is_stop_sent:
-                is_stop_sent = True
-                stream.put(api.WorkRequest(stop=True))
+            if self._stop_by < math.inf:  # The stop can be older than the stream.
+                stream.stop()
             if now > self._stop_by:
                 log.warning("the stop timed out, so the worker cancels %d tasks", len(stream.jobs))
                 return
@@ -143,18 +176,19 @@ class Session:
             silent_seconds += min(now - before, TICK_SECONDS)
             if stream.responses != responses:
                 responses, silent_seconds = stream.responses, -stream.extra_wait_seconds
-            self._check_silence(node, silent_seconds)
+            self._check_silence(node, stream, silent_seconds)
             self._dispatcher.give_back_before(stream, now - patience + min(TICK_SECONDS, patience / 2))
         if is_refusal(stream.call):
             self._link.silence.heard(node.endpoint)
-        if isinstance(stream.call, grpc.RpcError) and stream.call.code() != grpc.StatusCode.OK:
+        if not stream.has_left and isinstance(stream.call, grpc.RpcError) and stream.call.code() != grpc.StatusCode.OK:
             raise stream.call
 
-    def _check_silence(self, node: Connection, silent_seconds: float) -> None:
+    def _check_silence(self, node: Connection, stream: Stream, silent_seconds: float) -> None:
         is_late = silent_seconds > HEARTBEAT_LATE_SECONDS
         if silent_seconds > SILENCE_SECONDS_MAX or (is_late and self._link.silence.is_silent(node.endpoint)):
             error = SeriatimError("PEER_UNREACHABLE", f"{node.endpoint} is silent", True)
             self._link.leave(node, error)
+            stream.close()
             raise error
 
     def _tick(self, stream: Stream | None) -> bool:
@@ -185,6 +219,7 @@ class Session:
             pass  # The watching thread asks the call for its status.
         except Exception as error:
             self._events.put(error)
+            stream.close()  # Without a stop, because a message may have used up the memory.
         self._events.put(stream)
 
     def _refuse(self, stream: Stream, response: api.WorkResponse) -> None:

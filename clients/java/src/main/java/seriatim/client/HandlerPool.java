@@ -122,10 +122,6 @@ final class HandlerPool {
    * runner.
    */
   void tick() {
-    Checks.require(
-        !settings.isExecutorShutDown() || isStopping.getAsBoolean(),
-        ErrorCode.CLOSED,
-        "the worker's executor is shut down");
     synchronized (this) {
       long limitMs = Timing.nowMs() - settings.startWaitMs();
       if (waking && submittedMs <= limitMs) {
@@ -145,6 +141,21 @@ final class HandlerPool {
   synchronized boolean isInHandler() {
     return unanswered.values().stream()
         .anyMatch(delivery -> delivery.thread == Thread.currentThread());
+  }
+
+  /** Tells whether a handler has called {@code System.exit}, which waits for the shutdown hooks. */
+  synchronized boolean isAnyExiting() {
+    return unanswered.values().stream()
+        .filter(delivery -> delivery.thread != null)
+        .flatMap(delivery -> Stream.of(delivery.thread.getStackTrace()))
+        .anyMatch(
+            frame ->
+                frame.getClassName().equals(Runtime.class.getName())
+                    && frame.getMethodName().equals("exit"));
+  }
+
+  boolean isExecutorShutDown() {
+    return settings.isExecutorShutDown();
   }
 
   /** Running handlers go on. */

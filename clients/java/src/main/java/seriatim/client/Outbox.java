@@ -26,6 +26,10 @@ final class Outbox {
   private int slots;
   private int toldSlots;
   private boolean writing;
+
+  /** Null until {@link #end}. */
+  private Runnable halfClose;
+
   private volatile boolean hasStatus;
 
   /** The header of the stream tells these slots. */
@@ -76,6 +80,14 @@ final class Outbox {
     next().setStop(true);
   }
 
+  /** Sends what has gathered, and then runs the action. Nothing is sent after it. */
+  void end(Runnable action) {
+    synchronized (this) {
+      halfClose = action;
+    }
+    flush();
+  }
+
   /** Returns how many things wait for {@link #flush}. */
   synchronized int size() {
     return results.size() + (next == null ? 0 : 1);
@@ -90,6 +102,11 @@ final class Outbox {
 
   private synchronized WorkRequest take(boolean isWriter) {
     if (writing && !isWriter) {
+      return null;
+    }
+    if (size() == 0 && halfClose != null) {
+      writing = true; // For good, so that no other thread becomes the writer.
+      halfClose.run();
       return null;
     }
     writing = size() > 0;

@@ -42,6 +42,9 @@ public final class SeriatimClient implements AutoCloseable {
   /** The producers that still need the connections. */
   final Set<SendQueues> producers = ConcurrentHashMap.newKeySet();
 
+  /** The workers that have not ended. */
+  final Set<WorkerLoop> workers = ConcurrentHashMap.newKeySet();
+
   private final Admin admin;
 
   /** The lock of {@link #producers} guards it. */
@@ -102,12 +105,14 @@ public final class SeriatimClient implements AutoCloseable {
   }
 
   /**
-   * Waits for the pending sends, and closes all producers and connections. Close workers first.
+   * Ends the workers at once, waits for the pending sends, and closes all producers and
+   * connections. To let the handlers finish, close their workers first.
    *
    * @throws LostSendsException as {@link Producer#close} does
    */
   @Override
   public void close() {
+    WorkerLoop.abandonAll(List.copyOf(workers));
     List<SendQueues> open;
     synchronized (producers) {
       closed = true;

@@ -7,6 +7,8 @@ import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import seriatim.proto.v1.WorkOpen;
 import seriatim.proto.v1.WorkRequest;
@@ -17,10 +19,14 @@ import seriatim.proto.v1.WorkersGrpc;
 final class WorkStream extends ClientCall.Listener<WorkResponse> {
   static final long SILENCE_MS_MAX = 5_000;
 
+  /** A worker that gives up its tasks waits this long for the node to end the stream. */
+  static final long LEAVE_MS_MAX = 1_000;
+
   private final ClientCall<WorkRequest, WorkResponse> call;
   private final HandlerPool handlers;
   private final WorkerState state;
   private final Outbox outbox;
+  private final CountDownLatch closed = new CountDownLatch(1);
 
   /** The time of the last response, plus the extra wait that it has announced. */
   private volatile long heardMs = Timing.nowMs();
@@ -28,6 +34,7 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
   private volatile boolean accepted;
   private volatile StatusRuntimeException end;
   private boolean left;
+  private boolean hasSeenStop;
 
   WorkStream(Channel channel, HandlerPool handlers, WorkerState state) {
     this.call = channel.newCall(WorkersGrpc.getWorkMethod(), CallOptions.DEFAULT);
@@ -56,7 +63,11 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
       handlers.endStream();
       leave();
     }
-    if (end != null && (!state.isStopping() || !end.getStatus().isOk())) {
+    if (end == null) {
+      // The node's answer shows that the stop has arrived. A cancel could overtake the stop.
+      outbox.end(call::halfClose);
+      closed.await(LEAVE_MS_MAX, TimeUnit.MILLISECONDS);
+    } else if (!state.isStopping() || !end.getStatus().isOk()) {
       throw WireErrors.ofCall(end);
     }
   }
@@ -85,11 +96,11 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
   @Override
   public void onClose(Status status, Metadata trailers) {
     end = status.asRuntimeException(trailers);
+    closed.countDown();
     state.wake();
   }
 
   private void watch(BooleanSupplier isNodeSilent) throws InterruptedException {
-    boolean stopSent = false;
     while (end == null && !state.isStopOverdue()) {
       long quietMs = Timing.nowMs() - heardMs;
       Checks.require(
@@ -98,15 +109,32 @@ final class WorkStream extends ClientCall.Listener<WorkResponse> {
           ErrorCode.PEER_UNREACHABLE,
           "the node is silent");
       if (handlers.hasMetSteps && !state.isStopping()) {
-        state.stop(SILENCE_MS_MAX); // A broken stream would count as a failure of the messages.
+        state.stop(SILENCE_MS_MAX);
       }
-      if (state.isStopping() && !stopSent) {
-        outbox.stop();
-        stopSent = true;
+      if (handlers.isExecutorShutDown() && !state.isStopping()) {
+        state.abandon("the worker's executor is shut down");
       }
+      announceStop();
       handlers.tick();
       outbox.flush();
       state.pause(SilenceCheck.LOOK_MS);
+    }
+    announceStop();
+  }
+
+  /**
+   * After a stop, the node blames no message for the end of the stream. But if a handler's {@code
+   * System.exit} has run the hook that stops the worker, that must count as a crash.
+   */
+  private void announceStop() {
+    if (hasSeenStop || !state.isStopping()) {
+      return;
+    }
+    hasSeenStop = true;
+    if (handlers.isAnyExiting()) {
+      state.stop(0);
+    } else {
+      outbox.stop();
     }
   }
 

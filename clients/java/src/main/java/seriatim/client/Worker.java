@@ -32,10 +32,11 @@ public final class Worker implements AutoCloseable {
     void handle(Task task) throws Exception;
   }
 
-  private Worker(
-      Connections connections, WorkerSettings settings, Consumer<WorkerStatus> listener) {
+  private Worker(SeriatimClient client, WorkerSettings settings, Consumer<WorkerStatus> listener) {
     state = new WorkerState(listener);
-    loop = new WorkerLoop(connections, settings, state);
+    loop = new WorkerLoop(client.connections, settings, state);
+    client.workers.add(loop);
+    loop.ended.whenComplete((none, error) -> client.workers.remove(loop));
     new Thread(loop, "seriatim-worker").start();
   }
 
@@ -69,7 +70,10 @@ public final class Worker implements AutoCloseable {
     throw new SeriatimException(ErrorCode.CLOSED, "the worker has stopped");
   }
 
-  /** Begins a graceful stop, and returns at once. After the limit, it cancels the handlers. */
+  /**
+   * Begins a graceful stop, and returns at once. After the limit, it cancels the handlers. Their
+   * messages come again, and count no failure.
+   */
   public void stop(Duration limit) {
     state.stop(limit.isZero() ? 0 : Checks.millis(limit));
   }
@@ -205,7 +209,7 @@ public final class Worker implements AutoCloseable {
               stuckAfterMs,
               client.transport,
               new Log());
-      return new Worker(client.connections, settings, listener);
+      return new Worker(client, settings, listener);
     }
 
     Builder stuckAfterMs(long timeMs) {

@@ -2,8 +2,10 @@ package seriatim.client;
 
 import io.grpc.Channel;
 import java.lang.System.Logger.Level;
+import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import seriatim.client.internal.LogLines;
 import seriatim.proto.v1.WorkOpen;
 
@@ -46,6 +48,7 @@ final class WorkerLoop implements Runnable {
       while (!state.isStopping()) {
         attempt();
       }
+      state.throwIfAbandoned();
       Checks.require(
           !handlers.hasMetSteps,
           ErrorCode.INVALID_SUBSCRIPTION,
@@ -57,6 +60,19 @@ final class WorkerLoop implements Runnable {
     } finally {
       handlers.close();
       state.ended();
+    }
+  }
+
+  /** Returns when the nodes know that the workers have not crashed. It waits for no handler. */
+  static void abandonAll(List<WorkerLoop> loops) {
+    loops.forEach(loop -> loop.state.abandon("the client is closed"));
+    var all =
+        CompletableFuture.allOf(
+            loops.stream().map(loop -> loop.ended).toArray(CompletableFuture<?>[]::new));
+    if (!all.isDone()) {
+      Future<?> limit = Threads.after(WorkStream.LEAVE_MS_MAX, () -> all.complete(null));
+      all.exceptionally(error -> null).join();
+      limit.cancel(false);
     }
   }
 

@@ -20,6 +20,9 @@ final class WorkerState {
   private volatile long stopByMs = Long.MAX_VALUE;
   private boolean ended;
 
+  /** Null unless the worker must end with {@link ErrorCode#CLOSED}. */
+  private volatile String abandonedFor;
+
   WorkerState(Consumer<WorkerStatus> listener) {
     this.listener = listener;
   }
@@ -59,6 +62,18 @@ final class WorkerState {
   synchronized void stop(long limitMs) {
     stopByMs = Math.min(stopByMs, Timing.nowMs() + limitMs);
     wake();
+  }
+
+  /** Stops at once. The worker ends with an error, unless it was stopping already. */
+  synchronized void abandon(String reason) {
+    if (!isStopping()) {
+      abandonedFor = reason;
+    }
+    stop(0);
+  }
+
+  void throwIfAbandoned() {
+    Checks.require(abandonedFor == null, ErrorCode.CLOSED, "%s", abandonedFor);
   }
 
   boolean isStopping() {

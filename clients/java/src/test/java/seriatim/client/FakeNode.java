@@ -201,8 +201,15 @@ final class FakeNode extends BrokerGrpc.BrokerImplBase implements AutoCloseable 
     @Override
     public void onError(Throwable error) {}
 
+    /** As a node does, it ends the stream after the last request. */
     @Override
-    public void onCompleted() {}
+    public void onCompleted() {
+      try {
+        responses.onCompleted();
+      } catch (IllegalStateException alreadyEnded) {
+        // The test has ended the stream.
+      }
+    }
   }
 
   FakeNode() throws IOException {
