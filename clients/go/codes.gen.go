@@ -227,6 +227,10 @@ const (
 
 	// The change has a consequence that the request has not accepted. The message says which.
 	ErrConfirmationNeeded Code = "CONFIRMATION_NEEDED"
+
+	// The message was cancelled for this subscription, so no step of it is stored. Clients also
+	// give this code when the caller itself ends a call.
+	ErrCanceled Code = "CANCELLED"
 )
 
 var retryableCodes = []Code{

@@ -21,7 +21,6 @@ type Code string
 // The codes that the client adds to those of the nodes.
 const (
 	ErrBufferFull      Code = "BUFFER_FULL"      // The producer's buffer has no space.
-	ErrCanceled        Code = "CANCELLED"        // The caller's context was cancelled.
 	ErrClosed          Code = "CLOSED"           // The producer, worker or client is closed.
 	ErrDecode          Code = "DECODE"           // A stored value, state or reply can't be decoded.
 	ErrEarlierFailed   Code = "EARLIER_FAILED"   // This send would overtake one that has failed.

@@ -53,7 +53,8 @@ export function goFiles(whole) {
 
 /** @param {ErrorCode[]} errors */
 function codesFile(errors) {
-  const nameOf = (/** @type {ErrorCode} */ { code }) => `Err${goName(code)}`;
+  // Go spells it as in context.Canceled.
+  const nameOf = (/** @type {ErrorCode} */ { code }) => `Err${goName(code).replace('Cancelled', 'Canceled')}`;
   const constants = errors.map(
     (error) => `${comment(error.comment, 1)}\t${nameOf(error)} Code = "${error.code}"\n`,
   );

@@ -82,7 +82,6 @@ const CLIENT_CODES = {
   INVALID_ARGUMENT: 'The client has refused an argument or a setting.',
   BUFFER_FULL: "The producer's buffer is full, or too many calls wait for replies.",
   EARLIER_FAILED: 'An earlier send of the group has failed, so this one was not sent.',
-  CANCELLED: 'The thread was interrupted.',
   CLOSED: 'The client, the producer or the worker is closed.',
   UNRECOGNIZED: 'A code of a later release. {@link SeriatimException#code} has its text.',
 };

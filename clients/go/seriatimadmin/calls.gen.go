@@ -522,6 +522,22 @@ func (c *Client) ResolveGroup(
 	return call(ctx, c, method, request.encode, decodeResolveGroupResponse)
 }
 
+// CancelMessages makes the call Subscriptions.CancelMessages. Cancels a group's messages up to a
+// sequence, in this subscription only. They count as settled, without a failure or a dead letter.
+// The subscription never starts them again, and stores no step of theirs. A handler that has one
+// loses its lease, and waiting calls get CANCELLED. A parked group continues, and a pause stays.
+// With `up_to`, a repeat is harmless. NOT_FOUND: UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE:
+// SEQUENCE_OUT_OF_RANGE (after the group's last message). INVALID_ARGUMENT: INVALID_GROUP,
+// INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at feature level 10).
+//
+// The client does not repeat it after an unknown outcome.
+func (c *Client) CancelMessages(
+	ctx context.Context, request CancelMessagesRequest,
+) (*CancelMessagesResponse, error) {
+	method := rpc.Method{Name: pb.Subscriptions_CancelMessages_FullMethodName, Repeatable: false}
+	return call(ctx, c, method, request.encode, decodeCancelMessagesResponse)
+}
+
 // DiscardSends makes the call Subscriptions.DiscardSends. Drops the stuck sends of a blocked group
 // for good, and records that as an action. NOT_FOUND: UNKNOWN_GROUP. FAILED_PRECONDITION:
 // GROUP_NOT_PARKED (it has no stuck send).

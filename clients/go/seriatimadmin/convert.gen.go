@@ -610,6 +610,22 @@ func (in *ListWaitingGroupsRequest) encode(e *encoder) *pb.ListWaitingGroupsRequ
 	return out
 }
 
+func (in *CancelMessagesRequest) encode(e *encoder) *pb.CancelMessagesRequest {
+	if in == nil {
+		return nil
+	}
+	out := &pb.CancelMessagesRequest{}
+	out.Topic = requireName(e, "Topic", in.Topic)
+	out.Name = requireName(e, "Name", in.Name)
+	out.Group = requireName(e, "Group", in.Group)
+	out.UpTo = in.UpTo
+	out.All = in.All
+	out.RouteEpoch = in.RouteEpoch
+	out.Who = in.Who
+	out.Why = in.Why
+	return out
+}
+
 func (in *DiscardSendsRequest) encode(e *encoder) *pb.DiscardSendsRequest {
 	if in == nil {
 		return nil
@@ -1867,6 +1883,17 @@ func decodeWaitingGroup(
 	out.Since = decodeTime(in.SinceMs)
 	out.Until = decodeTime(in.UntilMs)
 	out.StuckSend = decodeUnsentMessages(in.StuckSend)
+	return out
+}
+
+func decodeCancelMessagesResponse(
+	in *pb.CancelMessagesResponse,
+) *CancelMessagesResponse {
+	if in == nil {
+		return nil
+	}
+	out := &CancelMessagesResponse{}
+	out.Cancelled = in.Cancelled
 	return out
 }
 

@@ -2126,6 +2126,37 @@ type WaitingGroup struct {
 	StuckSend *UnsentMessages
 }
 
+// CancelMessagesRequest is the request of [Client.CancelMessages].
+type CancelMessagesRequest struct {
+	Topic string
+
+	// The subscription.
+	Name string
+
+	Group string
+
+	// The sequence of the last message to cancel, from 1. Give either this or All.
+	UpTo uint64
+
+	// Cancels all messages that the group has now. A repeat also cancels those that came since.
+	All bool
+
+	// Optional, with UpTo: the route epoch of that message's receipt. A group that has expired
+	// begins again at sequence 1, and this keeps the call from cancelling its new messages.
+	RouteEpoch uint64
+
+	// Who asks and why, each up to 256 bytes, for the audit log.
+	Who string
+
+	Why string
+}
+
+// CancelMessagesResponse is the response of [Client.CancelMessages].
+type CancelMessagesResponse struct {
+	// Messages that this call has cancelled. Those that were settled before do not count.
+	Cancelled uint64
+}
+
 // DiscardSendsRequest is the request of [Client.DiscardSends].
 type DiscardSendsRequest struct {
 	Topic string

@@ -103,6 +103,7 @@ const (
 	RequestType_REQUEST_TYPE_MERGE_STATES           RequestType = 75
 	RequestType_REQUEST_TYPE_SEARCH_GROUPS          RequestType = 76
 	RequestType_REQUEST_TYPE_PREVIEW_REPAIR         RequestType = 77
+	RequestType_REQUEST_TYPE_CANCEL_MESSAGES        RequestType = 78
 )
 
 // Enum value maps for RequestType.
@@ -185,6 +186,7 @@ var (
 		75: "REQUEST_TYPE_MERGE_STATES",
 		76: "REQUEST_TYPE_SEARCH_GROUPS",
 		77: "REQUEST_TYPE_PREVIEW_REPAIR",
+		78: "REQUEST_TYPE_CANCEL_MESSAGES",
 	}
 	RequestType_value = map[string]int32{
 		"REQUEST_TYPE_UNSPECIFIED":               0,
@@ -264,6 +266,7 @@ var (
 		"REQUEST_TYPE_MERGE_STATES":              75,
 		"REQUEST_TYPE_SEARCH_GROUPS":             76,
 		"REQUEST_TYPE_PREVIEW_REPAIR":            77,
+		"REQUEST_TYPE_CANCEL_MESSAGES":           78,
 	}
 )
 
@@ -6404,7 +6407,7 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"\x05total\x18\a \x01(\x04R\x05total\x12\x1b\n" +
 	"\twaits_for\x18\b \x03(\tR\bwaitsFor\"@\n" +
 	"\x12ListRoutesResponse\x12*\n" +
-	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xd1\x13\n" +
+	"\x06routes\x18\x01 \x03(\v2\x12.seriatim.v1.RouteR\x06routes*\xf3\x13\n" +
 	"\vRequestType\x12\x1c\n" +
 	"\x18REQUEST_TYPE_UNSPECIFIED\x10\x00\x12\x18\n" +
 	"\x14REQUEST_TYPE_PRODUCE\x10\x01\x12\x16\n" +
@@ -6483,7 +6486,8 @@ const file_seriatim_v1_broker_proto_rawDesc = "" +
 	"!REQUEST_TYPE_DECLARE_SUBSCRIPTION\x10J\x12\x1d\n" +
 	"\x19REQUEST_TYPE_MERGE_STATES\x10K\x12\x1e\n" +
 	"\x1aREQUEST_TYPE_SEARCH_GROUPS\x10L\x12\x1f\n" +
-	"\x1bREQUEST_TYPE_PREVIEW_REPAIR\x10M*\x9f\x01\n" +
+	"\x1bREQUEST_TYPE_PREVIEW_REPAIR\x10M\x12 \n" +
+	"\x1cREQUEST_TYPE_CANCEL_MESSAGES\x10N*\x9f\x01\n" +
 	"\rMessageStatus\x12\x19\n" +
 	"\x15MESSAGE_STATUS_STORED\x10\x00\x12\x1c\n" +
 	"\x18MESSAGE_STATUS_DUPLICATE\x10\x01\x12\x1e\n" +

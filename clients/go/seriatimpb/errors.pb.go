@@ -194,6 +194,9 @@ const (
 	// FAILED_PRECONDITION. The change has a consequence that the request has not accepted. The message
 	// says which.
 	ErrorCode_ERROR_CODE_CONFIRMATION_NEEDED ErrorCode = 69
+	// FAILED_PRECONDITION. The message was cancelled for this subscription, so no step of it is stored.
+	// Clients also give this code when the caller itself ends a call.
+	ErrorCode_ERROR_CODE_CANCELLED ErrorCode = 70
 )
 
 // Enum value maps for ErrorCode.
@@ -268,6 +271,7 @@ var (
 		67: "ERROR_CODE_READ_RESET",
 		68: "ERROR_CODE_BACKLOG_FULL",
 		69: "ERROR_CODE_CONFIRMATION_NEEDED",
+		70: "ERROR_CODE_CANCELLED",
 	}
 	ErrorCode_value = map[string]int32{
 		"ERROR_CODE_UNSPECIFIED":             0,
@@ -339,6 +343,7 @@ var (
 		"ERROR_CODE_READ_RESET":              67,
 		"ERROR_CODE_BACKLOG_FULL":            68,
 		"ERROR_CODE_CONFIRMATION_NEEDED":     69,
+		"ERROR_CODE_CANCELLED":               70,
 	}
 )
 
@@ -373,7 +378,7 @@ var File_seriatim_v1_errors_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\n" +
-	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\x80\x11\n" +
+	"\x18seriatim/v1/errors.proto\x12\vseriatim.v1*\x9a\x11\n" +
 	"\tErrorCode\x12\x1a\n" +
 	"\x16ERROR_CODE_UNSPECIFIED\x10\x00\x12\x1e\n" +
 	"\x1aERROR_CODE_INVALID_REQUEST\x10\x01\x12\x1e\n" +
@@ -444,7 +449,8 @@ const file_seriatim_v1_errors_proto_rawDesc = "" +
 	"\x12ERROR_CODE_REFUSED\x10B\x12\x19\n" +
 	"\x15ERROR_CODE_READ_RESET\x10C\x12\x1b\n" +
 	"\x17ERROR_CODE_BACKLOG_FULL\x10D\x12\"\n" +
-	"\x1eERROR_CODE_CONFIRMATION_NEEDED\x10E\"\x04\bA\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
+	"\x1eERROR_CODE_CONFIRMATION_NEEDED\x10E\x12\x18\n" +
+	"\x14ERROR_CODE_CANCELLED\x10F\"\x04\bA\x10AB\x18Z\x16seriatim/v1;seriatimv1b\x06proto3"
 
 var (
 	file_seriatim_v1_errors_proto_rawDescOnce sync.Once

@@ -1389,7 +1389,8 @@ type ConsumeEvent struct {
 	LeaderAddress string `protobuf:"bytes,9,opt,name=leader_address,json=leaderAddress,proto3" json:"leader_address,omitempty"`
 	// Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
 	//   - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-	//     GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution).
+	//     GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution),
+	//     CANCELLED (the messages up to `last_sequence` are cancelled, and later ones come again).
 	//   - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
 	//     that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
 	//   - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
@@ -4479,6 +4480,157 @@ func (x *WaitingGroup) GetStuckSend() *UnsentMessages {
 	return nil
 }
 
+type CancelMessagesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
+	// The subscription.
+	Name  string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	Group string `protobuf:"bytes,3,opt,name=group,proto3" json:"group,omitempty"`
+	// The sequence of the last message to cancel, from 1. Give either this or `all`.
+	UpTo uint64 `protobuf:"varint,4,opt,name=up_to,json=upTo,proto3" json:"up_to,omitempty"`
+	// Cancels all messages that the group has now. A repeat also cancels those that came since.
+	All bool `protobuf:"varint,5,opt,name=all,proto3" json:"all,omitempty"`
+	// Optional, with `up_to`: the route epoch of that message's receipt. A group that has expired
+	// begins again at sequence 1, and this keeps the call from cancelling its new messages.
+	RouteEpoch uint64 `protobuf:"varint,6,opt,name=route_epoch,json=routeEpoch,proto3" json:"route_epoch,omitempty"`
+	// Who asks and why, each up to 256 bytes, for the audit log.
+	Who           string `protobuf:"bytes,7,opt,name=who,proto3" json:"who,omitempty"`
+	Why           string `protobuf:"bytes,8,opt,name=why,proto3" json:"why,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelMessagesRequest) Reset() {
+	*x = CancelMessagesRequest{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelMessagesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelMessagesRequest) ProtoMessage() {}
+
+func (x *CancelMessagesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelMessagesRequest.ProtoReflect.Descriptor instead.
+func (*CancelMessagesRequest) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
+}
+
+func (x *CancelMessagesRequest) GetTopic() string {
+	if x != nil {
+		return x.Topic
+	}
+	return ""
+}
+
+func (x *CancelMessagesRequest) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *CancelMessagesRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+func (x *CancelMessagesRequest) GetUpTo() uint64 {
+	if x != nil {
+		return x.UpTo
+	}
+	return 0
+}
+
+func (x *CancelMessagesRequest) GetAll() bool {
+	if x != nil {
+		return x.All
+	}
+	return false
+}
+
+func (x *CancelMessagesRequest) GetRouteEpoch() uint64 {
+	if x != nil {
+		return x.RouteEpoch
+	}
+	return 0
+}
+
+func (x *CancelMessagesRequest) GetWho() string {
+	if x != nil {
+		return x.Who
+	}
+	return ""
+}
+
+func (x *CancelMessagesRequest) GetWhy() string {
+	if x != nil {
+		return x.Why
+	}
+	return ""
+}
+
+type CancelMessagesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Messages that this call has cancelled. Those that were settled before do not count.
+	Cancelled     uint64 `protobuf:"varint,1,opt,name=cancelled,proto3" json:"cancelled,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancelMessagesResponse) Reset() {
+	*x = CancelMessagesResponse{}
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancelMessagesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancelMessagesResponse) ProtoMessage() {}
+
+func (x *CancelMessagesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancelMessagesResponse.ProtoReflect.Descriptor instead.
+func (*CancelMessagesResponse) Descriptor() ([]byte, []int) {
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
+}
+
+func (x *CancelMessagesResponse) GetCancelled() uint64 {
+	if x != nil {
+		return x.Cancelled
+	}
+	return 0
+}
+
 type DiscardSendsRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Topic string                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"`
@@ -4497,7 +4649,7 @@ type DiscardSendsRequest struct {
 
 func (x *DiscardSendsRequest) Reset() {
 	*x = DiscardSendsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4509,7 +4661,7 @@ func (x *DiscardSendsRequest) String() string {
 func (*DiscardSendsRequest) ProtoMessage() {}
 
 func (x *DiscardSendsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[37]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4522,7 +4674,7 @@ func (x *DiscardSendsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSendsRequest.ProtoReflect.Descriptor instead.
 func (*DiscardSendsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{37}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *DiscardSendsRequest) GetTopic() string {
@@ -4577,7 +4729,7 @@ type DiscardSendsResponse struct {
 
 func (x *DiscardSendsResponse) Reset() {
 	*x = DiscardSendsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4589,7 +4741,7 @@ func (x *DiscardSendsResponse) String() string {
 func (*DiscardSendsResponse) ProtoMessage() {}
 
 func (x *DiscardSendsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[38]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4602,7 +4754,7 @@ func (x *DiscardSendsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DiscardSendsResponse.ProtoReflect.Descriptor instead.
 func (*DiscardSendsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{38}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DiscardSendsResponse) GetDiscarded() uint64 {
@@ -4646,7 +4798,7 @@ type ResolveGroupRequest struct {
 
 func (x *ResolveGroupRequest) Reset() {
 	*x = ResolveGroupRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4658,7 +4810,7 @@ func (x *ResolveGroupRequest) String() string {
 func (*ResolveGroupRequest) ProtoMessage() {}
 
 func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[39]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4671,7 +4823,7 @@ func (x *ResolveGroupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupRequest.ProtoReflect.Descriptor instead.
 func (*ResolveGroupRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{39}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ResolveGroupRequest) GetTopic() string {
@@ -4770,7 +4922,7 @@ type ResolveGroupResponse struct {
 
 func (x *ResolveGroupResponse) Reset() {
 	*x = ResolveGroupResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4782,7 +4934,7 @@ func (x *ResolveGroupResponse) String() string {
 func (*ResolveGroupResponse) ProtoMessage() {}
 
 func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[40]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4795,7 +4947,7 @@ func (x *ResolveGroupResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveGroupResponse.ProtoReflect.Descriptor instead.
 func (*ResolveGroupResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{40}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ResolveGroupResponse) GetSettledMessages() uint64 {
@@ -4830,7 +4982,7 @@ type ListSubscriptionActionsRequest struct {
 
 func (x *ListSubscriptionActionsRequest) Reset() {
 	*x = ListSubscriptionActionsRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4842,7 +4994,7 @@ func (x *ListSubscriptionActionsRequest) String() string {
 func (*ListSubscriptionActionsRequest) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[41]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4855,7 +5007,7 @@ func (x *ListSubscriptionActionsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsRequest.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{41}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListSubscriptionActionsRequest) GetTopic() string {
@@ -4911,7 +5063,7 @@ type ListSubscriptionActionsResponse struct {
 
 func (x *ListSubscriptionActionsResponse) Reset() {
 	*x = ListSubscriptionActionsResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4923,7 +5075,7 @@ func (x *ListSubscriptionActionsResponse) String() string {
 func (*ListSubscriptionActionsResponse) ProtoMessage() {}
 
 func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[42]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4936,7 +5088,7 @@ func (x *ListSubscriptionActionsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSubscriptionActionsResponse.ProtoReflect.Descriptor instead.
 func (*ListSubscriptionActionsResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{42}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListSubscriptionActionsResponse) GetActions() []*SubscriptionAction {
@@ -4974,7 +5126,7 @@ type SubscriptionAction struct {
 
 func (x *SubscriptionAction) Reset() {
 	*x = SubscriptionAction{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4986,7 +5138,7 @@ func (x *SubscriptionAction) String() string {
 func (*SubscriptionAction) ProtoMessage() {}
 
 func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[43]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4999,7 +5151,7 @@ func (x *SubscriptionAction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubscriptionAction.ProtoReflect.Descriptor instead.
 func (*SubscriptionAction) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{43}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SubscriptionAction) GetTimeMs() uint64 {
@@ -5062,7 +5214,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5074,7 +5226,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[44]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5087,7 +5239,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{44}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Step) GetFirstSequence() uint64 {
@@ -5135,7 +5287,7 @@ type StoredState struct {
 
 func (x *StoredState) Reset() {
 	*x = StoredState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5147,7 +5299,7 @@ func (x *StoredState) String() string {
 func (*StoredState) ProtoMessage() {}
 
 func (x *StoredState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[45]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5160,7 +5312,7 @@ func (x *StoredState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredState.ProtoReflect.Descriptor instead.
 func (*StoredState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{45}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *StoredState) GetState() []byte {
@@ -5190,7 +5342,7 @@ type StoredTimer struct {
 
 func (x *StoredTimer) Reset() {
 	*x = StoredTimer{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5202,7 +5354,7 @@ func (x *StoredTimer) String() string {
 func (*StoredTimer) ProtoMessage() {}
 
 func (x *StoredTimer) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[46]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5215,7 +5367,7 @@ func (x *StoredTimer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StoredTimer.ProtoReflect.Descriptor instead.
 func (*StoredTimer) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{46}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *StoredTimer) GetName() string {
@@ -5254,7 +5406,7 @@ type UnsentMessages struct {
 
 func (x *UnsentMessages) Reset() {
 	*x = UnsentMessages{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5266,7 +5418,7 @@ func (x *UnsentMessages) String() string {
 func (*UnsentMessages) ProtoMessage() {}
 
 func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[47]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5279,7 +5431,7 @@ func (x *UnsentMessages) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnsentMessages.ProtoReflect.Descriptor instead.
 func (*UnsentMessages) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{47}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UnsentMessages) GetTopic() string {
@@ -5331,7 +5483,7 @@ type GroupSteps struct {
 
 func (x *GroupSteps) Reset() {
 	*x = GroupSteps{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5343,7 +5495,7 @@ func (x *GroupSteps) String() string {
 func (*GroupSteps) ProtoMessage() {}
 
 func (x *GroupSteps) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[48]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5356,7 +5508,7 @@ func (x *GroupSteps) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupSteps.ProtoReflect.Descriptor instead.
 func (*GroupSteps) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{48}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *GroupSteps) GetState() []byte {
@@ -5412,7 +5564,7 @@ type CallRequest struct {
 
 func (x *CallRequest) Reset() {
 	*x = CallRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5424,7 +5576,7 @@ func (x *CallRequest) String() string {
 func (*CallRequest) ProtoMessage() {}
 
 func (x *CallRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[49]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5437,7 +5589,7 @@ func (x *CallRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallRequest.ProtoReflect.Descriptor instead.
 func (*CallRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{49}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *CallRequest) GetTopic() string {
@@ -5487,7 +5639,7 @@ type CallResponse struct {
 
 func (x *CallResponse) Reset() {
 	*x = CallResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5499,7 +5651,7 @@ func (x *CallResponse) String() string {
 func (*CallResponse) ProtoMessage() {}
 
 func (x *CallResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[50]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5512,7 +5664,7 @@ func (x *CallResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallResponse.ProtoReflect.Descriptor instead.
 func (*CallResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{50}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *CallResponse) GetReceipt() *CallReceipt {
@@ -5550,7 +5702,7 @@ type CallReceipt struct {
 
 func (x *CallReceipt) Reset() {
 	*x = CallReceipt{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5562,7 +5714,7 @@ func (x *CallReceipt) String() string {
 func (*CallReceipt) ProtoMessage() {}
 
 func (x *CallReceipt) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[51]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5575,7 +5727,7 @@ func (x *CallReceipt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallReceipt.ProtoReflect.Descriptor instead.
 func (*CallReceipt) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{51}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *CallReceipt) GetGroup() string {
@@ -5620,8 +5772,9 @@ type CallAnswer struct {
 	Reply []byte `protobuf:"bytes,1,opt,name=reply,proto3" json:"reply,omitempty"`
 	// GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
 	// message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
-	// settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply
-	// will come. Any other code: the node could not find out.
+	// settled, and has no reply. CANCELLED: CancelMessages has settled it. UNKNOWN_SUBSCRIPTION,
+	// UNKNOWN_TOPIC: it was deleted, so no reply will come. Any other code: the node could not find
+	// out.
 	Code string `protobuf:"bytes,2,opt,name=code,proto3" json:"code,omitempty"`
 	// With `code`: why, for people. It has no text of a handler or an operator.
 	Message string `protobuf:"bytes,3,opt,name=message,proto3" json:"message,omitempty"`
@@ -5629,8 +5782,8 @@ type CallAnswer struct {
 	// postponed or is paused. It can be about another caller's message, so don't pass it on. Empty
 	// unless the caller may call ExplainGroup.
 	Reason string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
-	// With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
-	// certainly none was, or `unknown`.
+	// With NO_REPLY and CANCELLED: `committed` if a step for the message was committed,
+	// `not-committed` if certainly none was, or `unknown`.
 	StepOutcome string `protobuf:"bytes,5,opt,name=step_outcome,json=stepOutcome,proto3" json:"step_outcome,omitempty"`
 	// The step has marked `reply` as a refusal. `code` is empty; give the caller the error REFUSED.
 	Refused       bool `protobuf:"varint,6,opt,name=refused,proto3" json:"refused,omitempty"`
@@ -5640,7 +5793,7 @@ type CallAnswer struct {
 
 func (x *CallAnswer) Reset() {
 	*x = CallAnswer{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5652,7 +5805,7 @@ func (x *CallAnswer) String() string {
 func (*CallAnswer) ProtoMessage() {}
 
 func (x *CallAnswer) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[52]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5665,7 +5818,7 @@ func (x *CallAnswer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallAnswer.ProtoReflect.Descriptor instead.
 func (*CallAnswer) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{52}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *CallAnswer) GetReply() []byte {
@@ -5727,7 +5880,7 @@ type AwaitRepliesRequest struct {
 
 func (x *AwaitRepliesRequest) Reset() {
 	*x = AwaitRepliesRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5739,7 +5892,7 @@ func (x *AwaitRepliesRequest) String() string {
 func (*AwaitRepliesRequest) ProtoMessage() {}
 
 func (x *AwaitRepliesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[53]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5752,7 +5905,7 @@ func (x *AwaitRepliesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRepliesRequest.ProtoReflect.Descriptor instead.
 func (*AwaitRepliesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{53}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *AwaitRepliesRequest) GetTopic() string {
@@ -5794,7 +5947,7 @@ type AwaitRepliesResponse struct {
 
 func (x *AwaitRepliesResponse) Reset() {
 	*x = AwaitRepliesResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5806,7 +5959,7 @@ func (x *AwaitRepliesResponse) String() string {
 func (*AwaitRepliesResponse) ProtoMessage() {}
 
 func (x *AwaitRepliesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[54]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5819,7 +5972,7 @@ func (x *AwaitRepliesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AwaitRepliesResponse.ProtoReflect.Descriptor instead.
 func (*AwaitRepliesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{54}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *AwaitRepliesResponse) GetPlaces() []uint32 {
@@ -5848,7 +6001,7 @@ type GetStateRequest struct {
 
 func (x *GetStateRequest) Reset() {
 	*x = GetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5860,7 +6013,7 @@ func (x *GetStateRequest) String() string {
 func (*GetStateRequest) ProtoMessage() {}
 
 func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[55]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5873,7 +6026,7 @@ func (x *GetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateRequest.ProtoReflect.Descriptor instead.
 func (*GetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{55}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetStateRequest) GetTopic() string {
@@ -5907,7 +6060,7 @@ type GetStateResponse struct {
 
 func (x *GetStateResponse) Reset() {
 	*x = GetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5919,7 +6072,7 @@ func (x *GetStateResponse) String() string {
 func (*GetStateResponse) ProtoMessage() {}
 
 func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[56]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5932,7 +6085,7 @@ func (x *GetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStateResponse.ProtoReflect.Descriptor instead.
 func (*GetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{56}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *GetStateResponse) GetState() []byte {
@@ -5959,7 +6112,7 @@ type ListStatesRequest struct {
 
 func (x *ListStatesRequest) Reset() {
 	*x = ListStatesRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5971,7 +6124,7 @@ func (x *ListStatesRequest) String() string {
 func (*ListStatesRequest) ProtoMessage() {}
 
 func (x *ListStatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[57]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5984,7 +6137,7 @@ func (x *ListStatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStatesRequest.ProtoReflect.Descriptor instead.
 func (*ListStatesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{57}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ListStatesRequest) GetTopic() string {
@@ -6033,7 +6186,7 @@ type ListStatesResponse struct {
 
 func (x *ListStatesResponse) Reset() {
 	*x = ListStatesResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6045,7 +6198,7 @@ func (x *ListStatesResponse) String() string {
 func (*ListStatesResponse) ProtoMessage() {}
 
 func (x *ListStatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[58]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6058,7 +6211,7 @@ func (x *ListStatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListStatesResponse.ProtoReflect.Descriptor instead.
 func (*ListStatesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{58}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *ListStatesResponse) GetStates() []*ListedState {
@@ -6088,7 +6241,7 @@ type ListedState struct {
 
 func (x *ListedState) Reset() {
 	*x = ListedState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6100,7 +6253,7 @@ func (x *ListedState) String() string {
 func (*ListedState) ProtoMessage() {}
 
 func (x *ListedState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[59]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6113,7 +6266,7 @@ func (x *ListedState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedState.ProtoReflect.Descriptor instead.
 func (*ListedState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{59}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *ListedState) GetGroup() string {
@@ -6159,7 +6312,7 @@ type SetStateRequest struct {
 
 func (x *SetStateRequest) Reset() {
 	*x = SetStateRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[60]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6171,7 +6324,7 @@ func (x *SetStateRequest) String() string {
 func (*SetStateRequest) ProtoMessage() {}
 
 func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[60]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6184,7 +6337,7 @@ func (x *SetStateRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateRequest.ProtoReflect.Descriptor instead.
 func (*SetStateRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{60}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *SetStateRequest) GetTopic() string {
@@ -6251,7 +6404,7 @@ type SetStateResponse struct {
 
 func (x *SetStateResponse) Reset() {
 	*x = SetStateResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[61]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6263,7 +6416,7 @@ func (x *SetStateResponse) String() string {
 func (*SetStateResponse) ProtoMessage() {}
 
 func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[61]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6276,7 +6429,7 @@ func (x *SetStateResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetStateResponse.ProtoReflect.Descriptor instead.
 func (*SetStateResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{61}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{63}
 }
 
 type MergeStatesRequest struct {
@@ -6289,7 +6442,7 @@ type MergeStatesRequest struct {
 
 func (x *MergeStatesRequest) Reset() {
 	*x = MergeStatesRequest{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[62]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6301,7 +6454,7 @@ func (x *MergeStatesRequest) String() string {
 func (*MergeStatesRequest) ProtoMessage() {}
 
 func (x *MergeStatesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[62]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6314,7 +6467,7 @@ func (x *MergeStatesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeStatesRequest.ProtoReflect.Descriptor instead.
 func (*MergeStatesRequest) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{62}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *MergeStatesRequest) GetMerges() []*StateMerge {
@@ -6341,7 +6494,7 @@ type StateMerge struct {
 
 func (x *StateMerge) Reset() {
 	*x = StateMerge{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[63]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6353,7 +6506,7 @@ func (x *StateMerge) String() string {
 func (*StateMerge) ProtoMessage() {}
 
 func (x *StateMerge) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[63]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6366,7 +6519,7 @@ func (x *StateMerge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StateMerge.ProtoReflect.Descriptor instead.
 func (*StateMerge) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{63}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *StateMerge) GetStored() []byte {
@@ -6407,7 +6560,7 @@ type MergeStatesResponse struct {
 
 func (x *MergeStatesResponse) Reset() {
 	*x = MergeStatesResponse{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[64]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6419,7 +6572,7 @@ func (x *MergeStatesResponse) String() string {
 func (*MergeStatesResponse) ProtoMessage() {}
 
 func (x *MergeStatesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[64]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6432,7 +6585,7 @@ func (x *MergeStatesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergeStatesResponse.ProtoReflect.Descriptor instead.
 func (*MergeStatesResponse) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{64}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MergeStatesResponse) GetResults() []*MergedState {
@@ -6455,7 +6608,7 @@ type MergedState struct {
 
 func (x *MergedState) Reset() {
 	*x = MergedState{}
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[65]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6467,7 +6620,7 @@ func (x *MergedState) String() string {
 func (*MergedState) ProtoMessage() {}
 
 func (x *MergedState) ProtoReflect() protoreflect.Message {
-	mi := &file_seriatim_v1_subscription_proto_msgTypes[65]
+	mi := &file_seriatim_v1_subscription_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6480,7 +6633,7 @@ func (x *MergedState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MergedState.ProtoReflect.Descriptor instead.
 func (*MergedState) Descriptor() ([]byte, []int) {
-	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{65}
+	return file_seriatim_v1_subscription_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *MergedState) GetState() []byte {
@@ -6874,7 +7027,19 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\buntil_ms\x18\t \x01(\x04R\auntilMs\x12:\n" +
 	"\n" +
 	"stuck_send\x18\n" +
-	" \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tstuckSend\"\x8d\x01\n" +
+	" \x01(\v2\x1b.seriatim.v1.UnsentMessagesR\tstuckSend\"\xc3\x01\n" +
+	"\x15CancelMessagesRequest\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
+	"\x05group\x18\x03 \x01(\tR\x05group\x12\x13\n" +
+	"\x05up_to\x18\x04 \x01(\x04R\x04upTo\x12\x10\n" +
+	"\x03all\x18\x05 \x01(\bR\x03all\x12\x1f\n" +
+	"\vroute_epoch\x18\x06 \x01(\x04R\n" +
+	"routeEpoch\x12\x10\n" +
+	"\x03who\x18\a \x01(\tR\x03who\x12\x10\n" +
+	"\x03why\x18\b \x01(\tR\x03why\"6\n" +
+	"\x16CancelMessagesResponse\x12\x1c\n" +
+	"\tcancelled\x18\x01 \x01(\x04R\tcancelled\"\x8d\x01\n" +
 	"\x13DiscardSendsRequest\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -7090,7 +7255,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\vStateChoice\x12\x1c\n" +
 	"\x18STATE_CHOICE_UNSPECIFIED\x10\x00\x12\x15\n" +
 	"\x11STATE_CHOICE_KEEP\x10\x01\x12\x16\n" +
-	"\x12STATE_CHOICE_CLEAR\x10\x022\xa9\x11\n" +
+	"\x12STATE_CHOICE_CLEAR\x10\x022\x84\x12\n" +
 	"\rSubscriptions\x12H\n" +
 	"\aConsume\x12\x1b.seriatim.v1.ConsumeRequest\x1a\x1c.seriatim.v1.ConsumeResponse(\x010\x01\x12h\n" +
 	"\x13DeclareSubscription\x12'.seriatim.v1.DeclareSubscriptionRequest\x1a(.seriatim.v1.DeclareSubscriptionResponse\x12e\n" +
@@ -7106,7 +7271,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\fExplainGroup\x12 .seriatim.v1.ExplainGroupRequest\x1a!.seriatim.v1.ExplainGroupResponse\x12a\n" +
 	"\x10ListParkedGroups\x12$.seriatim.v1.ListParkedGroupsRequest\x1a%.seriatim.v1.ListParkedGroupsResponse0\x01\x12b\n" +
 	"\x11ListWaitingGroups\x12%.seriatim.v1.ListWaitingGroupsRequest\x1a&.seriatim.v1.ListWaitingGroupsResponse\x12S\n" +
-	"\fResolveGroup\x12 .seriatim.v1.ResolveGroupRequest\x1a!.seriatim.v1.ResolveGroupResponse\x12S\n" +
+	"\fResolveGroup\x12 .seriatim.v1.ResolveGroupRequest\x1a!.seriatim.v1.ResolveGroupResponse\x12Y\n" +
+	"\x0eCancelMessages\x12\".seriatim.v1.CancelMessagesRequest\x1a#.seriatim.v1.CancelMessagesResponse\x12S\n" +
 	"\fDiscardSends\x12 .seriatim.v1.DiscardSendsRequest\x1a!.seriatim.v1.DiscardSendsResponse\x12t\n" +
 	"\x17ListSubscriptionActions\x12+.seriatim.v1.ListSubscriptionActionsRequest\x1a,.seriatim.v1.ListSubscriptionActionsResponse\x12G\n" +
 	"\bGetState\x12\x1c.seriatim.v1.GetStateRequest\x1a\x1d.seriatim.v1.GetStateResponse\x12M\n" +
@@ -7131,7 +7297,7 @@ func file_seriatim_v1_subscription_proto_rawDescGZIP() []byte {
 }
 
 var file_seriatim_v1_subscription_proto_enumTypes = make([]protoimpl.EnumInfo, 9)
-var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 66)
+var file_seriatim_v1_subscription_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(SettlementKind)(0),                     // 0: seriatim.v1.SettlementKind
 	(TimerKeeping)(0),                       // 1: seriatim.v1.TimerKeeping
@@ -7179,46 +7345,48 @@ var file_seriatim_v1_subscription_proto_goTypes = []any{
 	(*ListWaitingGroupsRequest)(nil),        // 43: seriatim.v1.ListWaitingGroupsRequest
 	(*ListWaitingGroupsResponse)(nil),       // 44: seriatim.v1.ListWaitingGroupsResponse
 	(*WaitingGroup)(nil),                    // 45: seriatim.v1.WaitingGroup
-	(*DiscardSendsRequest)(nil),             // 46: seriatim.v1.DiscardSendsRequest
-	(*DiscardSendsResponse)(nil),            // 47: seriatim.v1.DiscardSendsResponse
-	(*ResolveGroupRequest)(nil),             // 48: seriatim.v1.ResolveGroupRequest
-	(*ResolveGroupResponse)(nil),            // 49: seriatim.v1.ResolveGroupResponse
-	(*ListSubscriptionActionsRequest)(nil),  // 50: seriatim.v1.ListSubscriptionActionsRequest
-	(*ListSubscriptionActionsResponse)(nil), // 51: seriatim.v1.ListSubscriptionActionsResponse
-	(*SubscriptionAction)(nil),              // 52: seriatim.v1.SubscriptionAction
-	(*Step)(nil),                            // 53: seriatim.v1.Step
-	(*StoredState)(nil),                     // 54: seriatim.v1.StoredState
-	(*StoredTimer)(nil),                     // 55: seriatim.v1.StoredTimer
-	(*UnsentMessages)(nil),                  // 56: seriatim.v1.UnsentMessages
-	(*GroupSteps)(nil),                      // 57: seriatim.v1.GroupSteps
-	(*CallRequest)(nil),                     // 58: seriatim.v1.CallRequest
-	(*CallResponse)(nil),                    // 59: seriatim.v1.CallResponse
-	(*CallReceipt)(nil),                     // 60: seriatim.v1.CallReceipt
-	(*CallAnswer)(nil),                      // 61: seriatim.v1.CallAnswer
-	(*AwaitRepliesRequest)(nil),             // 62: seriatim.v1.AwaitRepliesRequest
-	(*AwaitRepliesResponse)(nil),            // 63: seriatim.v1.AwaitRepliesResponse
-	(*GetStateRequest)(nil),                 // 64: seriatim.v1.GetStateRequest
-	(*GetStateResponse)(nil),                // 65: seriatim.v1.GetStateResponse
-	(*ListStatesRequest)(nil),               // 66: seriatim.v1.ListStatesRequest
-	(*ListStatesResponse)(nil),              // 67: seriatim.v1.ListStatesResponse
-	(*ListedState)(nil),                     // 68: seriatim.v1.ListedState
-	(*SetStateRequest)(nil),                 // 69: seriatim.v1.SetStateRequest
-	(*SetStateResponse)(nil),                // 70: seriatim.v1.SetStateResponse
-	(*MergeStatesRequest)(nil),              // 71: seriatim.v1.MergeStatesRequest
-	(*StateMerge)(nil),                      // 72: seriatim.v1.StateMerge
-	(*MergeStatesResponse)(nil),             // 73: seriatim.v1.MergeStatesResponse
-	(*MergedState)(nil),                     // 74: seriatim.v1.MergedState
-	(*Message)(nil),                         // 75: seriatim.v1.Message
-	(*DeclarationReport)(nil),               // 76: seriatim.v1.DeclarationReport
-	(*PendingTimer)(nil),                    // 77: seriatim.v1.PendingTimer
-	(*Effects)(nil),                         // 78: seriatim.v1.Effects
+	(*CancelMessagesRequest)(nil),           // 46: seriatim.v1.CancelMessagesRequest
+	(*CancelMessagesResponse)(nil),          // 47: seriatim.v1.CancelMessagesResponse
+	(*DiscardSendsRequest)(nil),             // 48: seriatim.v1.DiscardSendsRequest
+	(*DiscardSendsResponse)(nil),            // 49: seriatim.v1.DiscardSendsResponse
+	(*ResolveGroupRequest)(nil),             // 50: seriatim.v1.ResolveGroupRequest
+	(*ResolveGroupResponse)(nil),            // 51: seriatim.v1.ResolveGroupResponse
+	(*ListSubscriptionActionsRequest)(nil),  // 52: seriatim.v1.ListSubscriptionActionsRequest
+	(*ListSubscriptionActionsResponse)(nil), // 53: seriatim.v1.ListSubscriptionActionsResponse
+	(*SubscriptionAction)(nil),              // 54: seriatim.v1.SubscriptionAction
+	(*Step)(nil),                            // 55: seriatim.v1.Step
+	(*StoredState)(nil),                     // 56: seriatim.v1.StoredState
+	(*StoredTimer)(nil),                     // 57: seriatim.v1.StoredTimer
+	(*UnsentMessages)(nil),                  // 58: seriatim.v1.UnsentMessages
+	(*GroupSteps)(nil),                      // 59: seriatim.v1.GroupSteps
+	(*CallRequest)(nil),                     // 60: seriatim.v1.CallRequest
+	(*CallResponse)(nil),                    // 61: seriatim.v1.CallResponse
+	(*CallReceipt)(nil),                     // 62: seriatim.v1.CallReceipt
+	(*CallAnswer)(nil),                      // 63: seriatim.v1.CallAnswer
+	(*AwaitRepliesRequest)(nil),             // 64: seriatim.v1.AwaitRepliesRequest
+	(*AwaitRepliesResponse)(nil),            // 65: seriatim.v1.AwaitRepliesResponse
+	(*GetStateRequest)(nil),                 // 66: seriatim.v1.GetStateRequest
+	(*GetStateResponse)(nil),                // 67: seriatim.v1.GetStateResponse
+	(*ListStatesRequest)(nil),               // 68: seriatim.v1.ListStatesRequest
+	(*ListStatesResponse)(nil),              // 69: seriatim.v1.ListStatesResponse
+	(*ListedState)(nil),                     // 70: seriatim.v1.ListedState
+	(*SetStateRequest)(nil),                 // 71: seriatim.v1.SetStateRequest
+	(*SetStateResponse)(nil),                // 72: seriatim.v1.SetStateResponse
+	(*MergeStatesRequest)(nil),              // 73: seriatim.v1.MergeStatesRequest
+	(*StateMerge)(nil),                      // 74: seriatim.v1.StateMerge
+	(*MergeStatesResponse)(nil),             // 75: seriatim.v1.MergeStatesResponse
+	(*MergedState)(nil),                     // 76: seriatim.v1.MergedState
+	(*Message)(nil),                         // 77: seriatim.v1.Message
+	(*DeclarationReport)(nil),               // 78: seriatim.v1.DeclarationReport
+	(*PendingTimer)(nil),                    // 79: seriatim.v1.PendingTimer
+	(*Effects)(nil),                         // 80: seriatim.v1.Effects
 }
 var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	10, // 0: seriatim.v1.ConsumeRequest.open:type_name -> seriatim.v1.ConsumeOpen
 	0,  // 1: seriatim.v1.ConsumeRequest.settle_kinds:type_name -> seriatim.v1.SettlementKind
-	53, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
+	55, // 2: seriatim.v1.ConsumeRequest.steps:type_name -> seriatim.v1.Step
 	12, // 3: seriatim.v1.ConsumeResponse.events:type_name -> seriatim.v1.ConsumeEvent
-	75, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
+	77, // 4: seriatim.v1.ConsumeResponse.messages:type_name -> seriatim.v1.Message
 	1,  // 5: seriatim.v1.ConsumeResponse.timer_keeping:type_name -> seriatim.v1.TimerKeeping
 	2,  // 6: seriatim.v1.ConsumeEvent.kind:type_name -> seriatim.v1.ConsumeEventKind
 	3,  // 7: seriatim.v1.CreateSubscriptionRequest.start:type_name -> seriatim.v1.SubscriptionStart
@@ -7226,7 +7394,7 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	19, // 9: seriatim.v1.CreateSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
 	13, // 10: seriatim.v1.DeclareSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
 	19, // 11: seriatim.v1.DeclareSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
-	76, // 12: seriatim.v1.DeclareSubscriptionResponse.report:type_name -> seriatim.v1.DeclarationReport
+	78, // 12: seriatim.v1.DeclareSubscriptionResponse.report:type_name -> seriatim.v1.DeclarationReport
 	13, // 13: seriatim.v1.AlterSubscriptionRequest.subscription:type_name -> seriatim.v1.CreateSubscriptionRequest
 	19, // 14: seriatim.v1.AlterSubscriptionResponse.subscription:type_name -> seriatim.v1.SubscriptionInfo
 	3,  // 15: seriatim.v1.SubscriptionInfo.start:type_name -> seriatim.v1.SubscriptionStart
@@ -7241,30 +7409,30 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	30, // 24: seriatim.v1.ResetSubscriptionResponse.partitions:type_name -> seriatim.v1.PartitionReset
 	8,  // 25: seriatim.v1.RewindGroupRequest.state:type_name -> seriatim.v1.StateChoice
 	5,  // 26: seriatim.v1.ExplainGroupResponse.state:type_name -> seriatim.v1.GroupState
-	77, // 27: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
-	57, // 28: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
+	79, // 27: seriatim.v1.ExplainGroupResponse.timers:type_name -> seriatim.v1.PendingTimer
+	59, // 28: seriatim.v1.ExplainGroupResponse.steps:type_name -> seriatim.v1.GroupSteps
 	39, // 29: seriatim.v1.ExplainGroupResponse.memory:type_name -> seriatim.v1.GroupMemory
 	42, // 30: seriatim.v1.ListParkedGroupsResponse.groups:type_name -> seriatim.v1.ParkedGroup
 	6,  // 31: seriatim.v1.ListWaitingGroupsRequest.kind:type_name -> seriatim.v1.WaitKind
 	45, // 32: seriatim.v1.ListWaitingGroupsResponse.groups:type_name -> seriatim.v1.WaitingGroup
 	6,  // 33: seriatim.v1.WaitingGroup.kind:type_name -> seriatim.v1.WaitKind
-	56, // 34: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	58, // 34: seriatim.v1.WaitingGroup.stuck_send:type_name -> seriatim.v1.UnsentMessages
 	7,  // 35: seriatim.v1.ResolveGroupRequest.resolution:type_name -> seriatim.v1.GroupResolution
-	75, // 36: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
-	52, // 37: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
-	78, // 38: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
-	55, // 39: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
-	56, // 40: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
-	56, // 41: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
-	56, // 42: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
-	75, // 43: seriatim.v1.CallRequest.message:type_name -> seriatim.v1.Message
-	60, // 44: seriatim.v1.CallResponse.receipt:type_name -> seriatim.v1.CallReceipt
-	61, // 45: seriatim.v1.CallResponse.answer:type_name -> seriatim.v1.CallAnswer
-	60, // 46: seriatim.v1.AwaitRepliesRequest.receipts:type_name -> seriatim.v1.CallReceipt
-	61, // 47: seriatim.v1.AwaitRepliesResponse.answers:type_name -> seriatim.v1.CallAnswer
-	68, // 48: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
-	72, // 49: seriatim.v1.MergeStatesRequest.merges:type_name -> seriatim.v1.StateMerge
-	74, // 50: seriatim.v1.MergeStatesResponse.results:type_name -> seriatim.v1.MergedState
+	77, // 36: seriatim.v1.ResolveGroupRequest.replacement:type_name -> seriatim.v1.Message
+	54, // 37: seriatim.v1.ListSubscriptionActionsResponse.actions:type_name -> seriatim.v1.SubscriptionAction
+	80, // 38: seriatim.v1.Step.effects:type_name -> seriatim.v1.Effects
+	57, // 39: seriatim.v1.StoredState.timers:type_name -> seriatim.v1.StoredTimer
+	58, // 40: seriatim.v1.GroupSteps.unsent:type_name -> seriatim.v1.UnsentMessages
+	58, // 41: seriatim.v1.GroupSteps.blocked_by:type_name -> seriatim.v1.UnsentMessages
+	58, // 42: seriatim.v1.GroupSteps.stuck_send:type_name -> seriatim.v1.UnsentMessages
+	77, // 43: seriatim.v1.CallRequest.message:type_name -> seriatim.v1.Message
+	62, // 44: seriatim.v1.CallResponse.receipt:type_name -> seriatim.v1.CallReceipt
+	63, // 45: seriatim.v1.CallResponse.answer:type_name -> seriatim.v1.CallAnswer
+	62, // 46: seriatim.v1.AwaitRepliesRequest.receipts:type_name -> seriatim.v1.CallReceipt
+	63, // 47: seriatim.v1.AwaitRepliesResponse.answers:type_name -> seriatim.v1.CallAnswer
+	70, // 48: seriatim.v1.ListStatesResponse.states:type_name -> seriatim.v1.ListedState
+	74, // 49: seriatim.v1.MergeStatesRequest.merges:type_name -> seriatim.v1.StateMerge
+	76, // 50: seriatim.v1.MergeStatesResponse.results:type_name -> seriatim.v1.MergedState
 	9,  // 51: seriatim.v1.Subscriptions.Consume:input_type -> seriatim.v1.ConsumeRequest
 	15, // 52: seriatim.v1.Subscriptions.DeclareSubscription:input_type -> seriatim.v1.DeclareSubscriptionRequest
 	13, // 53: seriatim.v1.Subscriptions.CreateSubscription:input_type -> seriatim.v1.CreateSubscriptionRequest
@@ -7279,42 +7447,44 @@ var file_seriatim_v1_subscription_proto_depIdxs = []int32{
 	37, // 62: seriatim.v1.Subscriptions.ExplainGroup:input_type -> seriatim.v1.ExplainGroupRequest
 	40, // 63: seriatim.v1.Subscriptions.ListParkedGroups:input_type -> seriatim.v1.ListParkedGroupsRequest
 	43, // 64: seriatim.v1.Subscriptions.ListWaitingGroups:input_type -> seriatim.v1.ListWaitingGroupsRequest
-	48, // 65: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
-	46, // 66: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
-	50, // 67: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
-	64, // 68: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
-	66, // 69: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
-	69, // 70: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
-	71, // 71: seriatim.v1.Subscriptions.MergeStates:input_type -> seriatim.v1.MergeStatesRequest
-	58, // 72: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
-	62, // 73: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
-	62, // 74: seriatim.v1.Subscriptions.AwaitRepliesStream:input_type -> seriatim.v1.AwaitRepliesRequest
-	11, // 75: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
-	16, // 76: seriatim.v1.Subscriptions.DeclareSubscription:output_type -> seriatim.v1.DeclareSubscriptionResponse
-	14, // 77: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
-	18, // 78: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
-	21, // 79: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
-	23, // 80: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
-	27, // 81: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
-	29, // 82: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
-	32, // 83: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
-	34, // 84: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
-	36, // 85: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
-	38, // 86: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
-	41, // 87: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
-	44, // 88: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
-	49, // 89: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
-	47, // 90: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
-	51, // 91: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
-	65, // 92: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
-	67, // 93: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
-	70, // 94: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
-	73, // 95: seriatim.v1.Subscriptions.MergeStates:output_type -> seriatim.v1.MergeStatesResponse
-	59, // 96: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
-	63, // 97: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
-	63, // 98: seriatim.v1.Subscriptions.AwaitRepliesStream:output_type -> seriatim.v1.AwaitRepliesResponse
-	75, // [75:99] is the sub-list for method output_type
-	51, // [51:75] is the sub-list for method input_type
+	50, // 65: seriatim.v1.Subscriptions.ResolveGroup:input_type -> seriatim.v1.ResolveGroupRequest
+	46, // 66: seriatim.v1.Subscriptions.CancelMessages:input_type -> seriatim.v1.CancelMessagesRequest
+	48, // 67: seriatim.v1.Subscriptions.DiscardSends:input_type -> seriatim.v1.DiscardSendsRequest
+	52, // 68: seriatim.v1.Subscriptions.ListSubscriptionActions:input_type -> seriatim.v1.ListSubscriptionActionsRequest
+	66, // 69: seriatim.v1.Subscriptions.GetState:input_type -> seriatim.v1.GetStateRequest
+	68, // 70: seriatim.v1.Subscriptions.ListStates:input_type -> seriatim.v1.ListStatesRequest
+	71, // 71: seriatim.v1.Subscriptions.SetState:input_type -> seriatim.v1.SetStateRequest
+	73, // 72: seriatim.v1.Subscriptions.MergeStates:input_type -> seriatim.v1.MergeStatesRequest
+	60, // 73: seriatim.v1.Subscriptions.Call:input_type -> seriatim.v1.CallRequest
+	64, // 74: seriatim.v1.Subscriptions.AwaitReplies:input_type -> seriatim.v1.AwaitRepliesRequest
+	64, // 75: seriatim.v1.Subscriptions.AwaitRepliesStream:input_type -> seriatim.v1.AwaitRepliesRequest
+	11, // 76: seriatim.v1.Subscriptions.Consume:output_type -> seriatim.v1.ConsumeResponse
+	16, // 77: seriatim.v1.Subscriptions.DeclareSubscription:output_type -> seriatim.v1.DeclareSubscriptionResponse
+	14, // 78: seriatim.v1.Subscriptions.CreateSubscription:output_type -> seriatim.v1.CreateSubscriptionResponse
+	18, // 79: seriatim.v1.Subscriptions.AlterSubscription:output_type -> seriatim.v1.AlterSubscriptionResponse
+	21, // 80: seriatim.v1.Subscriptions.ListSubscriptions:output_type -> seriatim.v1.ListSubscriptionsResponse
+	23, // 81: seriatim.v1.Subscriptions.DescribeSubscription:output_type -> seriatim.v1.DescribeSubscriptionResponse
+	27, // 82: seriatim.v1.Subscriptions.DeleteSubscription:output_type -> seriatim.v1.DeleteSubscriptionResponse
+	29, // 83: seriatim.v1.Subscriptions.ResetSubscription:output_type -> seriatim.v1.ResetSubscriptionResponse
+	32, // 84: seriatim.v1.Subscriptions.PauseSubscription:output_type -> seriatim.v1.PauseSubscriptionResponse
+	34, // 85: seriatim.v1.Subscriptions.ResumeSubscription:output_type -> seriatim.v1.ResumeSubscriptionResponse
+	36, // 86: seriatim.v1.Subscriptions.RewindGroup:output_type -> seriatim.v1.RewindGroupResponse
+	38, // 87: seriatim.v1.Subscriptions.ExplainGroup:output_type -> seriatim.v1.ExplainGroupResponse
+	41, // 88: seriatim.v1.Subscriptions.ListParkedGroups:output_type -> seriatim.v1.ListParkedGroupsResponse
+	44, // 89: seriatim.v1.Subscriptions.ListWaitingGroups:output_type -> seriatim.v1.ListWaitingGroupsResponse
+	51, // 90: seriatim.v1.Subscriptions.ResolveGroup:output_type -> seriatim.v1.ResolveGroupResponse
+	47, // 91: seriatim.v1.Subscriptions.CancelMessages:output_type -> seriatim.v1.CancelMessagesResponse
+	49, // 92: seriatim.v1.Subscriptions.DiscardSends:output_type -> seriatim.v1.DiscardSendsResponse
+	53, // 93: seriatim.v1.Subscriptions.ListSubscriptionActions:output_type -> seriatim.v1.ListSubscriptionActionsResponse
+	67, // 94: seriatim.v1.Subscriptions.GetState:output_type -> seriatim.v1.GetStateResponse
+	69, // 95: seriatim.v1.Subscriptions.ListStates:output_type -> seriatim.v1.ListStatesResponse
+	72, // 96: seriatim.v1.Subscriptions.SetState:output_type -> seriatim.v1.SetStateResponse
+	75, // 97: seriatim.v1.Subscriptions.MergeStates:output_type -> seriatim.v1.MergeStatesResponse
+	61, // 98: seriatim.v1.Subscriptions.Call:output_type -> seriatim.v1.CallResponse
+	65, // 99: seriatim.v1.Subscriptions.AwaitReplies:output_type -> seriatim.v1.AwaitRepliesResponse
+	65, // 100: seriatim.v1.Subscriptions.AwaitRepliesStream:output_type -> seriatim.v1.AwaitRepliesResponse
+	76, // [76:101] is the sub-list for method output_type
+	51, // [51:76] is the sub-list for method input_type
 	51, // [51:51] is the sub-list for extension type_name
 	51, // [51:51] is the sub-list for extension extendee
 	0,  // [0:51] is the sub-list for field type_name
@@ -7333,7 +7503,7 @@ func file_seriatim_v1_subscription_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_seriatim_v1_subscription_proto_rawDesc), len(file_seriatim_v1_subscription_proto_rawDesc)),
 			NumEnums:      9,
-			NumMessages:   66,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -33,6 +33,7 @@ const (
 	Subscriptions_ListParkedGroups_FullMethodName        = "/seriatim.v1.Subscriptions/ListParkedGroups"
 	Subscriptions_ListWaitingGroups_FullMethodName       = "/seriatim.v1.Subscriptions/ListWaitingGroups"
 	Subscriptions_ResolveGroup_FullMethodName            = "/seriatim.v1.Subscriptions/ResolveGroup"
+	Subscriptions_CancelMessages_FullMethodName          = "/seriatim.v1.Subscriptions/CancelMessages"
 	Subscriptions_DiscardSends_FullMethodName            = "/seriatim.v1.Subscriptions/DiscardSends"
 	Subscriptions_ListSubscriptionActions_FullMethodName = "/seriatim.v1.Subscriptions/ListSubscriptionActions"
 	Subscriptions_GetState_FullMethodName                = "/seriatim.v1.Subscriptions/GetState"
@@ -140,6 +141,14 @@ type SubscriptionsClient interface {
 	// INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
 	// RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
 	ResolveGroup(ctx context.Context, in *ResolveGroupRequest, opts ...grpc.CallOption) (*ResolveGroupResponse, error)
+	// Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+	// without a failure or a dead letter. The subscription never starts them again, and stores no step
+	// of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A parked
+	// group continues, and a pause stays. With `up_to`, a repeat is harmless. NOT_FOUND:
+	// UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's last
+	// message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+	// feature level 10).
+	CancelMessages(ctx context.Context, in *CancelMessagesRequest, opts ...grpc.CallOption) (*CancelMessagesResponse, error)
 	// Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
 	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
 	DiscardSends(ctx context.Context, in *DiscardSendsRequest, opts ...grpc.CallOption) (*DiscardSendsResponse, error)
@@ -357,6 +366,16 @@ func (c *subscriptionsClient) ResolveGroup(ctx context.Context, in *ResolveGroup
 	return out, nil
 }
 
+func (c *subscriptionsClient) CancelMessages(ctx context.Context, in *CancelMessagesRequest, opts ...grpc.CallOption) (*CancelMessagesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(CancelMessagesResponse)
+	err := c.cc.Invoke(ctx, Subscriptions_CancelMessages_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *subscriptionsClient) DiscardSends(ctx context.Context, in *DiscardSendsRequest, opts ...grpc.CallOption) (*DiscardSendsResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DiscardSendsResponse)
@@ -555,6 +574,14 @@ type SubscriptionsServer interface {
 	// INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
 	// RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
 	ResolveGroup(context.Context, *ResolveGroupRequest) (*ResolveGroupResponse, error)
+	// Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+	// without a failure or a dead letter. The subscription never starts them again, and stores no step
+	// of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A parked
+	// group continues, and a pause stays. With `up_to`, a repeat is harmless. NOT_FOUND:
+	// UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's last
+	// message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+	// feature level 10).
+	CancelMessages(context.Context, *CancelMessagesRequest) (*CancelMessagesResponse, error)
 	// Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
 	// UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
 	DiscardSends(context.Context, *DiscardSendsRequest) (*DiscardSendsResponse, error)
@@ -654,6 +681,9 @@ func (UnimplementedSubscriptionsServer) ListWaitingGroups(context.Context, *List
 }
 func (UnimplementedSubscriptionsServer) ResolveGroup(context.Context, *ResolveGroupRequest) (*ResolveGroupResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ResolveGroup not implemented")
+}
+func (UnimplementedSubscriptionsServer) CancelMessages(context.Context, *CancelMessagesRequest) (*CancelMessagesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method CancelMessages not implemented")
 }
 func (UnimplementedSubscriptionsServer) DiscardSends(context.Context, *DiscardSendsRequest) (*DiscardSendsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DiscardSends not implemented")
@@ -955,6 +985,24 @@ func _Subscriptions_ResolveGroup_Handler(srv interface{}, ctx context.Context, d
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Subscriptions_CancelMessages_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(CancelMessagesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(SubscriptionsServer).CancelMessages(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Subscriptions_CancelMessages_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(SubscriptionsServer).CancelMessages(ctx, req.(*CancelMessagesRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Subscriptions_DiscardSends_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DiscardSendsRequest)
 	if err := dec(in); err != nil {
@@ -1157,6 +1205,10 @@ var Subscriptions_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ResolveGroup",
 			Handler:    _Subscriptions_ResolveGroup_Handler,
+		},
+		{
+			MethodName: "CancelMessages",
+			Handler:    _Subscriptions_CancelMessages_Handler,
 		},
 		{
 			MethodName: "DiscardSends",

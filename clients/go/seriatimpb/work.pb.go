@@ -438,9 +438,13 @@ type WorkResponse struct {
 	// many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
 	ExtraWaitMs uint32 `protobuf:"varint,3,opt,name=extra_wait_ms,json=extraWaitMs,proto3" json:"extra_wait_ms,omitempty"`
 	// Only in heartbeats, and only with the header `seriatim-worker-slots`.
-	Status        *WorkStatus `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Status *WorkStatus `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`
+	// Those of this response's `lost_tasks` whose first open message was cancelled, or in a batch
+	// that of one part. That is no fault, so do not warn of it. Messages that the cancel does not
+	// cover come again.
+	CancelledTasks []uint64 `protobuf:"varint,5,rep,packed,name=cancelled_tasks,json=cancelledTasks,proto3" json:"cancelled_tasks,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *WorkResponse) Reset() {
@@ -497,6 +501,13 @@ func (x *WorkResponse) GetExtraWaitMs() uint32 {
 func (x *WorkResponse) GetStatus() *WorkStatus {
 	if x != nil {
 		return x.Status
+	}
+	return nil
+}
+
+func (x *WorkResponse) GetCancelledTasks() []uint64 {
+	if x != nil {
+		return x.CancelledTasks
 	}
 	return nil
 }
@@ -961,13 +972,14 @@ const file_seriatim_v1_work_proto_rawDesc = "" +
 	"\x11messages_per_task\x18\x05 \x01(\rR\x0fmessagesPerTask\x12&\n" +
 	"\x0ftask_timeout_ms\x18\x06 \x01(\rR\rtaskTimeoutMs\x12-\n" +
 	"\x12answers_heartbeats\x18\a \x01(\bR\x11answersHeartbeats\x12\x14\n" +
-	"\x05batch\x18\b \x01(\rR\x05batch\"\xab\x01\n" +
+	"\x05batch\x18\b \x01(\rR\x05batch\"\xd4\x01\n" +
 	"\fWorkResponse\x12'\n" +
 	"\x05tasks\x18\x01 \x03(\v2\x11.seriatim.v1.TaskR\x05tasks\x12\x1d\n" +
 	"\n" +
 	"lost_tasks\x18\x02 \x03(\x04R\tlostTasks\x12\"\n" +
 	"\rextra_wait_ms\x18\x03 \x01(\rR\vextraWaitMs\x12/\n" +
-	"\x06status\x18\x04 \x01(\v2\x17.seriatim.v1.WorkStatusR\x06status\"g\n" +
+	"\x06status\x18\x04 \x01(\v2\x17.seriatim.v1.WorkStatusR\x06status\x12'\n" +
+	"\x0fcancelled_tasks\x18\x05 \x03(\x04R\x0ecancelledTasks\"g\n" +
 	"\n" +
 	"WorkStatus\x12-\n" +
 	"\x12missing_partitions\x18\x01 \x03(\rR\x11missingPartitions\x12*\n" +

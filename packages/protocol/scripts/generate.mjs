@@ -106,6 +106,7 @@ const OPTIONAL = new Set([
   'NodeInfo.commit',
   'Overview.notes',
   'WorkRequest.slots',
+  'WorkResponse.cancelledTasks',
   'WorkRequest.takesAhead',
   'WorkRequest.progress',
   'WorkRequest.takesStepsAhead',

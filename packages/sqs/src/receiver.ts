@@ -260,5 +260,6 @@ export class Receiver {
 
 /** True if an operator has ended the message's lease, for example by deleting its group. */
 function isWithdrawn({ message: { signal } }: InFlight): boolean {
-  return signal.reason instanceof SeriatimError && signal.reason.details['code'] === 'GROUP_REWOUND';
+  const code = signal.reason instanceof SeriatimError ? signal.reason.details['code'] : null;
+  return code === 'GROUP_REWOUND' || code === 'CANCELLED';
 }

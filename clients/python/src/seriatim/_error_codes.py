@@ -182,6 +182,10 @@ class ErrorCode(StrEnum):
     """
     CONFIRMATION_NEEDED = "CONFIRMATION_NEEDED"
     """The change has a consequence that the request has not accepted. The message says which."""
+    CANCELLED = "CANCELLED"
+    """The message was cancelled for this subscription, so no step of it is stored. Clients also
+    give this code when the caller itself ends a call.
+    """
     INVALID_ARGUMENT = "INVALID_ARGUMENT"
     """The arguments of a call are wrong."""
     CLOSED = "CLOSED"

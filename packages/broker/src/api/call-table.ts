@@ -149,6 +149,7 @@ export const CALL_TABLE: { readonly [Name in MethodName]: CallRule<RequestOf<Nam
   ListParkedGroups: harmless(onTopic('consume', 'resolve')),
   ListWaitingGroups: harmless(onTopic('consume', 'resolve')),
   ResolveGroup: action(onTopic('resolve')),
+  CancelMessages: action(onTopic('consume', 'resolve')),
   DiscardSends: action(onTopic('resolve')),
   GetState: harmless(onTopic('read', 'resolve'), { work: 'requests' }),
   ListStates: harmless(onTopic('read', 'resolve')),

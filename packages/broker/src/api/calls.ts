@@ -7,6 +7,7 @@ import type { BackupAnswers } from '../backup/service.ts';
 import { serveLeader } from '../partition-calls/leader-call.ts';
 import { type ActionControls, runAction, runRecovery } from './action.ts';
 import { BACKUP_WATCH_HANDLERS } from './admin/backup-watch.ts';
+import { cancelMessages } from './admin/cancel-messages.ts';
 import { cancelTimer } from './admin/cancel-timer.ts';
 import { serveCatchUp } from './admin/catch-up-all.ts';
 import { SUBSCRIPTION_DECLARATION_HANDLERS } from './admin/declaration/subscription.ts';
@@ -182,6 +183,7 @@ const HANDLERS: Handlers<
   ...SUBSCRIPTION_DECLARATION_HANDLERS,
   ...SUBSCRIPTION_HANDLERS,
   ...GROUP_HANDLERS,
+  CancelMessages: cancelMessages,
 
   // The service Desk.
   ...REPAIR_HANDLERS,

@@ -76,7 +76,8 @@ export type LeaseLossReason =
   | 'NOT_LEADER'
   | 'GROUP_PARKED'
   | 'GENERATION_CHANGED'
-  | 'GROUP_REWOUND';
+  | 'GROUP_REWOUND'
+  | 'CANCELLED';
 
 /** A consumer's exclusive right to a group. */
 export interface Lease {
@@ -99,6 +100,8 @@ export type ConsumerEvent =
       readonly type: 'lease-lost';
       readonly reason: LeaseLossReason;
       readonly refused?: RefusedStep;
+      /** With CANCELLED: the last cancelled message. */
+      readonly lastSequence?: number;
     } & Lease)
   /** The partition has recorded that the consumer begins to handle a suspect. */
   | ({ readonly type: 'begun' } & Lease)

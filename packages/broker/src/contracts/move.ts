@@ -15,6 +15,11 @@ export interface StayToDiscard extends GroupRoute {
   readonly lastSequence?: number | undefined;
 }
 
+export interface StayToCancel extends GroupRoute {
+  /** The last sequence to cancel. The stay has that message. */
+  readonly upTo: number;
+}
+
 /** Asks for the ids that a group got in the stay with `routeEpoch`. */
 export interface MovedIdsQuestion extends GroupRoute {
   /** The route epoch of the stay that asks. Only later stays count. */
@@ -32,6 +37,12 @@ export interface StaySize {
   readonly partition: number;
   readonly routeEpoch: number;
   readonly messages: number;
+}
+
+/** One stay of a group, and its sequences. Without messages, the first is above the last. */
+export interface StayRange extends Omit<StaySize, 'messages'> {
+  readonly firstSequence: number;
+  readonly lastSequence: number;
 }
 
 /** What the old partition gives the new one. Only partitions read the bytes. */
@@ -127,4 +138,14 @@ export interface PartitionMoves {
     actor: Actor,
     deadline: number,
   ): Promise<number>;
+  /**
+   * The stays of a group, the present one last. None: the partition does not know the group.
+   * Rejects with STALE_ROUTE if the group has left. Needs feature level 11.
+   */
+  stayRanges(group: string, deadline: number): Promise<readonly StayRange[]>;
+  /**
+   * Cancels the unsettled messages of a stay here, and returns their number. It resolves when all
+   * messages up to `upTo` are durably settled. May be repeated. Needs feature level 11.
+   */
+  cancelStay(subscription: SubscriptionGeneration, stay: StayToCancel, deadline: number): Promise<number>;
 }

@@ -48,6 +48,12 @@ export const noReply = (stepOutcome: StepOutcome, why: string): CallAnswer => ({
   stepOutcome,
 });
 
+/** The answer for a cancelled message. A step can only be from before a rewind or a reset. */
+export const cancelledAnswer = (stepOutcome: StepOutcome): CallAnswer => ({
+  ...unreplied('CANCELLED', 'the message was cancelled for this subscription'),
+  stepOutcome,
+});
+
 /** For an answer that is kept. A reply arrives as a view, which keeps its whole entry in memory. */
 export const withOwnBytes = (answer: CallAnswer): CallAnswer =>
   answer.reply.length === 0 ? answer : replied(new Uint8Array(answer.reply), answer.refused);

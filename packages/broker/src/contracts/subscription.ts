@@ -205,6 +205,8 @@ export type GroupAction = Condition &
     | (Actor & { readonly type: 'discard-sends' })
     /** Only records that a timer was cancelled. Needs feature level 11. */
     | (Actor & { readonly type: 'cancel-timer' })
+    /** Settles the messages up to this sequence; see `cancelStay`. Needs feature level 11. */
+    | (Actor & { readonly type: 'cancel'; readonly upTo: number })
     /** Without `anyWaiting` or `withRetrying`, the group must be parked. */
     | (Resolution & {
         readonly headSequence: number;

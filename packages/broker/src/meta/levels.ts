@@ -28,6 +28,8 @@ export const ETAGS_LEVEL = 11;
 export const ACTION_LIST_LEVEL = 11;
 /** The cluster remembers the reports of the relays of PostgreSQL outboxes. */
 export const RELAYS_LEVEL = 11;
+/** A subscription can cancel a group's messages. */
+export const CANCEL_LEVEL = 11;
 
 /** True for older data, and for a new cluster until all its nodes have started. */
 export const isBelowFloor = ({ featureLevel }: { readonly featureLevel: number }): boolean =>

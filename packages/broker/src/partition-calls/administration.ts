@@ -63,9 +63,18 @@ const METHOD_NUMBERS: Readonly<Record<Method, number>> = {
   idPiece: 146,
   installIds: 147,
   filteredActions: 160,
+  stayRanges: 161,
+  cancelStay: 162,
 };
 const METHODS = Object.keys(METHOD_NUMBERS) as Method[];
-const ACTIONS: readonly Method[] = ['act', 'discardStay', 'deleteStay', 'forgetReasons', 'discardDamaged'];
+const ACTIONS: readonly Method[] = [
+  'act',
+  'cancelStay',
+  'discardStay',
+  'deleteStay',
+  'forgetReasons',
+  'discardDamaged',
+];
 /** Names of fields that are bytes. */
 const BYTES: readonly string[] = ['replacement', 'records', 'headMessage', 'stored', 'beginning'];
 
@@ -83,6 +92,8 @@ export const ADMINISTRATION: LeaderCall<MethodCall, unknown> = {
   isAction: ({ method }) => ACTIONS.includes(method),
   groupOf({ method, values }) {
     if (method === 'act') return (values as Parameters<PartitionAdministration['act']>)[1];
+    if (method === 'cancelStay')
+      return (values as Parameters<PartitionAdministration['cancelStay']>)[1].group;
     if (method === 'deleteStay')
       return (values as Parameters<PartitionAdministration['deleteStay']>)[0].group;
     return undefined;

@@ -35,6 +35,7 @@ const TRACE_HEADERS = ['traceparent', 'tracestate'];
 const UNANSWERED_STATUS: Readonly<Record<string, number>> = {
   GROUP_BLOCKED: 423,
   NO_REPLY: 424,
+  CANCELLED: 424,
   // Not 404, which says that nothing was stored.
   UNKNOWN_SUBSCRIPTION: 424,
   UNKNOWN_TOPIC: 424,

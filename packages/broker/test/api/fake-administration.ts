@@ -157,6 +157,10 @@ export class FakeAdministration implements PartitionAdministration {
   async stays() {
     return [];
   }
+  stayRanges = this.stays;
+  async cancelStay() {
+    return 0;
+  }
   async discardStay() {
     return 0;
   }

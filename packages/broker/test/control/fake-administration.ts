@@ -81,6 +81,8 @@ export class FakeAdministration implements AdministrationCaller {
         return [];
       },
       stays: refuse,
+      stayRanges: refuse,
+      cancelStay: refuse,
       discardStay: refuse,
       quickLag: refuse,
       plan: refuse,

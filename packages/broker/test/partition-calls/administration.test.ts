@@ -45,6 +45,8 @@ class NotingAdministration implements PartitionAdministration {
   remainders = (...all: unknown[]) => this.#note([], all);
   keepsMovedIds = (...all: unknown[]) => this.#note([], all);
   stays = (...all: unknown[]) => this.#note([], all);
+  stayRanges = this.stays;
+  cancelStay = (...all: unknown[]) => this.#note(0, all);
   discardStay = (...all: unknown[]) => this.#note(0, all);
   quickLag = this.lag;
   plan = (...all: unknown[]) => this.#note({ text: '', groups: [] }, all);

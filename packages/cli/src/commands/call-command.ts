@@ -40,7 +40,7 @@ export async function call(terminal: Terminal, options: CallCommandOptions): Pro
       await print(terminal, options, { id, code: error.code }, error.details['reply'] as Buffer);
     } else if (options.json && error instanceof CallError) {
       const { code, message, stored, receipt, reason, stepOutcome } = error;
-      const further = code === 'NO_REPLY' ? { stepOutcome } : { reason };
+      const further = code === 'NO_REPLY' || isCancelled(error) ? { stepOutcome } : { reason };
       await writeJson(terminal, { id, stored, receipt, code, message, ...further });
     } else if (options.json && error instanceof SeriatimError && error.code === 'ID_REUSED') {
       const { code, message, details } = error;
@@ -54,6 +54,10 @@ export async function call(terminal: Terminal, options: CallCommandOptions): Pro
   }
   await print(terminal, options, { id }, reply);
 }
+
+/** False for an interrupt, which has the same code and leaves the message as it is. */
+const isCancelled = ({ code, details }: CallError): boolean =>
+  code === 'CANCELLED' && details['settled'] === true;
 
 /** `facts` go into the line of JSON. */
 async function print(
@@ -75,7 +79,7 @@ function explained(error: unknown, options: CallCommandOptions & { readonly id: 
     const reason = error.reason === undefined ? '' : `\nReason: ${safe(error.reason)}`;
     const text = `error: ${error.code}: ${error.message}${reason}`;
     if (error.code === 'REFUSED') return new ExitError(text, EXIT_REFUSED);
-    if (FINAL_CODES.has(error.code)) return new ExitError(text, EXIT_NO_REPLY_EVER);
+    if (FINAL_CODES.has(error.code) || isCancelled(error)) return new ExitError(text, EXIT_NO_REPLY_EVER);
     const explain = commandText('group explain', [topic, subscription, group]);
     return new ExitError(
       `${text}\nTo wait again, ${repeat}\nTo see the group: ${explain}`,

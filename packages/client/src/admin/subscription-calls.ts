@@ -5,7 +5,7 @@ import type { CallOptions } from '../connection/cluster-connection.ts';
 import type { RequestSender } from '../connection/request-sender.ts';
 import { callback, flag, invalidArgument, optional } from '../contracts/arguments.ts';
 import { SeriatimError } from '../contracts/error.ts';
-import { uint32 } from '../contracts/request-checks.ts';
+import { uint32, uint64 } from '../contracts/request-checks.ts';
 import {
   ACTION,
   type ActionOptions,
@@ -149,6 +149,38 @@ export interface SubscriptionCalls {
   resume(topic: string, name: string, options?: ActionOptions & { readonly group?: string }): Promise<void>;
 
   /**
+   * Cancels a group's messages up to `upTo`, in this subscription only. When it resolves, the
+   * subscription never starts them again, and stores no step of theirs. `cancelled` counts those
+   * that were not settled yet. It needs the right `consume` or `resolve`.
+   *
+   * The signal of a running handler aborts with CANCELLED, and so do waiting calls. The group's next
+   * message can start before that handler has stopped. A parked group continues, and a pause stays.
+   *
+   * Options without the key `upTo` cancel all messages that the group has now. Such a call does not
+   * retry after an attempt with unknown outcome. With `upTo`, it throws UNKNOWN_GROUP, or
+   * SEQUENCE_OUT_OF_RANGE if the group has no such message yet.
+   *
+   * @example
+   * ```ts
+   * await cluster.admin.subscriptions.cancel('exports', 'workers', 'customer-7', { upTo: 3 });
+   * ```
+   */
+  cancel(
+    topic: string,
+    name: string,
+    group: string,
+    options?: Omit<ActionOptions, 'etag'> & {
+      /** The `sequence` of the last message to cancel. */
+      readonly upTo?: number;
+      /**
+       * The `routeEpoch` of that message's receipt. A group that has expired begins again at
+       * sequence 1, and this keeps an old receipt from cancelling a new message.
+       */
+      readonly routeEpoch?: number | undefined;
+    },
+  ): Promise<{ readonly cancelled: number }>;
+
+  /**
    * Lists who did what and why, newest first, for the whole subscription or one group. `limit` is 1
    * to 1,000; default 100.
    */
@@ -232,6 +264,12 @@ const pauseOptions = narrowedBy(
   optionsReader<OptionsOf<'pause', 2>>({ ...RESUME, onHint: optional(callback()) }),
   'group',
 );
+const { etag: _etag, ...ACTOR } = ACTION;
+const cancelOptions = optionsReader<OptionsOf<'cancel', 3>>({
+  ...ACTOR,
+  upTo: optional(uint64()),
+  routeEpoch: optional(uint64()),
+});
 const actionsOptions = narrowedBy(
   optionsReader<OptionsOf<'listActions', 2>>({
     ...CALL_OPTIONS,
@@ -328,6 +366,19 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
         { ...placeOf(topic, name), group, who, why, ...(etag && { etag }) },
         call,
       );
+    },
+
+    async cancel(topic, name, group, options = {}) {
+      const { upTo = 0, routeEpoch = 0, who = '', why = '', ...call } = cancelOptions(options);
+      // A lost value, as in `{ upTo: job.sequnce }`, must never mean all.
+      const all = !('upTo' in Object(options));
+      if (!all && upTo === 0)
+        throw invalidArgument('upTo', 'give a sequence from 1, or leave it out to mean all');
+      const request = { ...groupIn(topic, name, group), upTo, all, routeEpoch, who, why };
+      // A repeat without a sequence would also cancel what was sent since the first attempt.
+      return all
+        ? sender.once('CancelMessages', request, call)
+        : sender.call('CancelMessages', request, call);
     },
 
     async listActions(topic, name, options = {}) {

@@ -35,7 +35,9 @@ export const refusedWith = (reply: Uint8Array): CallProblem => ({
  * it again under another id. Repeat the call with the same id, or pass `receipt` to `reply`.
  *
  * - REFUSED: the step has refused the call. `details.reply` has the bytes of its reply.
- * - DEADLINE, CANCELLED, CLOSED: the message can still be handled, however late.
+ * - DEADLINE, CLOSED: the message can still be handled, however late.
+ * - CANCELLED: with `details.settled`, `subscriptions.cancel` has settled the message. Otherwise
+ *   the caller's signal has ended the wait, and the message can still be handled.
  * - GROUP_BLOCKED: the group is parked or paused. The message can still be handled.
  * - NO_REPLY: the message is settled, and has no reply, or the reply has expired. Or the message's
  *   group was deleted, or has ended. `stepOutcome` says whether the request took effect.
@@ -46,8 +48,8 @@ export class CallError extends SeriatimError {
   readonly stored: true = true;
   readonly receipt: CallReceipt;
   /**
-   * With NO_REPLY, it says whether the message's step was committed. It is `committed` with
-   * REFUSED and INVALID_MESSAGE, and `unknown` with all other codes.
+   * With NO_REPLY and CANCELLED, it says whether the message's step was committed. It is `committed`
+   * with REFUSED and INVALID_MESSAGE, and `unknown` with all other codes.
    */
   readonly stepOutcome?: 'committed' | 'not-committed' | 'unknown';
   /**

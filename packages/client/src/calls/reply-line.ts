@@ -32,7 +32,7 @@ const SAME_DEADLINE_MILLISECONDS = 50;
 /** These refusals say nothing about who leads a partition. */
 const BUSY_CODES: ReadonlySet<string> = new Set(['LIMIT_EXCEEDED', 'OVERLOADED']);
 /** These answers show that the subscription works. */
-const MESSAGE_CODES: ReadonlySet<string> = new Set(['GROUP_BLOCKED', 'NO_REPLY']);
+const MESSAGE_CODES: ReadonlySet<string> = new Set(['GROUP_BLOCKED', 'NO_REPLY', 'CANCELLED']);
 
 /** Where a line asks. Without a known leader, any node will do. */
 export interface LinePlace {
@@ -159,7 +159,8 @@ export class ReplyLine {
       else wait.succeed(bytes);
       return;
     }
-    const problem = { code: code as SeriatimErrorCode, message, reason, stepOutcome };
+    const details = code === 'CANCELLED' ? { settled: true } : {};
+    const problem = { code: code as SeriatimErrorCode, message, details, reason, stepOutcome };
     if (!isRetryable(code)) this.#refuse(wait, problem);
     else if (code === 'DEADLINE') this.#pause(wait, problem, 0);
     else this.#retry(link, [wait], problem, 0);

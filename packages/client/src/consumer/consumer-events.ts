@@ -109,8 +109,8 @@ export interface LeaseLostEvent {
   readonly group: string;
   readonly routeEpoch: number;
   /**
-   * LEASE_EXPIRED, LEASE_TAKEN, GROUP_PARKED, GENERATION_CHANGED, GROUP_REWOUND, WRONG_CLUSTER or
-   * LEASE_LOST. GROUP_REWOUND also stands for an operator's other actions on the group's head.
+   * LEASE_EXPIRED, LEASE_TAKEN, GROUP_PARKED, GENERATION_CHANGED, GROUP_REWOUND, CANCELLED,
+   * WRONG_CLUSTER or LEASE_LOST. GROUP_REWOUND also stands for other actions on the group's head.
    */
   readonly code: string;
 }

@@ -29,7 +29,7 @@ export function tracedCall(task: Task, handle: () => Promise<void> | null): Prom
     processEndChannel.publish({ start, failed: false, error: undefined });
   };
   const fail = (error: unknown): never => {
-    if (isPostpone(signalIn(error))) succeed();
+    if (isPostpone(signalIn(error)) || task[0].lease.isCancelled) succeed();
     else processEndChannel.publish({ start, failed: true, error });
     throw error;
   };

@@ -1,5 +1,5 @@
 import { setMaxListeners } from 'node:events';
-import { SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
+import { type ConsumeEvent, SETTLEMENT_KIND_RELEASE } from '@seriatim/protocol';
 import { SeriatimError } from '../contracts/error.ts';
 import type { DeliveredRun } from './delivery.ts';
 import type { LeaseSteps } from './steps/lease-steps.ts';
@@ -164,8 +164,8 @@ export class Lease {
   /** Set by {@link recall}. */
   #recalled = false;
   #controller: AbortController | null = null;
-  #reason = 'LEASE_LOST';
   /** The code of the error that aborts the signal. */
+  #reason = 'LEASE_LOST';
   #watchers: Watcher[] | null = null;
 
   /**
@@ -212,6 +212,11 @@ export class Lease {
     if (run === null) return null;
     const step = Math.max(0, this.ackTo + 1 - run.sequence);
     return { offset: run.offset + step, attempt: step === 0 ? run.attempt : 1 };
+  }
+
+  /** True if a cancel of its head has ended it. What its handler throws then is no failure. */
+  get isCancelled(): boolean {
+    return this.#reason === 'CANCELLED';
   }
 
   /** True after a pause has recalled the lease. */
@@ -414,6 +419,12 @@ export class Lease {
     }
   }
 
+  /** The reason of a loss as the application sees it. A cancel may cover only finished messages. */
+  reasonOf({ code, lastSequence }: Pick<ConsumeEvent, 'code' | 'lastSequence'>): string {
+    const isPastCancel = code === 'CANCELLED' && lastSequence <= this.ackTo && lastSequence < this.last;
+    return isPastCancel ? 'GROUP_REWOUND' : code;
+  }
+
   /** Ends the lease for the application. Its signal aborts with `code` as the reason. */
   end(code: string): void {
     if (this.#ended) return;
@@ -499,8 +510,14 @@ export class Lease {
   }
 
   #abort(controller: AbortController): void {
-    const message = `the lease of group "${this.group}" ended: ${this.#reason}`;
-    const details = { group: this.group, partition: this.partition, code: this.#reason };
-    controller.abort(new SeriatimError('LEASE_LOST', message, { details }));
+    const { group, partition } = this;
+    const details = { group, partition, code: this.#reason };
+    controller.abort(
+      this.isCancelled
+        ? new SeriatimError('CANCELLED', `a message of group "${group}" was cancelled`, { details })
+        : new SeriatimError('LEASE_LOST', `the lease of group "${group}" ended: ${this.#reason}`, {
+            details,
+          }),
+    );
   }
 }

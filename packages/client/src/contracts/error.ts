@@ -3,8 +3,6 @@ import { ERRORS, type ErrorCode, type Outcome, RefusalError } from '@seriatim/pr
 /** A broker's `ErrorCode`, or one that the client itself gives. */
 export type SeriatimErrorCode =
   | ErrorCode
-  /** The caller's AbortSignal has ended the call. */
-  | 'CANCELLED'
   /** The producer, reader or cluster was closed. */
   | 'CLOSED'
   /** The producer's buffer is full; see {@link ProducerConfig.whenFull}. */

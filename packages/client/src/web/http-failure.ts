@@ -89,6 +89,8 @@ function unanswered(cause: CallError): HttpFailure {
   const facts = { outcome: 'stored', cause } as const;
   if (code === 'GROUP_BLOCKED')
     return new HttpFailure(423, code, 'the request is stored, and waits for an operator', facts);
+  if (code === 'CANCELLED' && cause.details['settled'] === true)
+    return new HttpFailure(424, code, 'the request was cancelled', { ...facts, stepOutcome });
   if (FINAL.includes(code))
     return new HttpFailure(424, code, 'the request was stored, but has no valid reply', {
       ...facts,

@@ -386,6 +386,16 @@ export interface SubscriptionsService extends ServiceDefinition {
    */
   readonly ResolveGroup: MethodDefinition<ResolveGroupRequest, ResolveGroupResponse>;
   /**
+   * Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+   * without a failure or a dead letter. The subscription never starts them again, and stores no
+   * step of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A
+   * parked group continues, and a pause stays. With `up_to`, a repeat is harmless. NOT_FOUND:
+   * UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's last
+   * message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+   * feature level 10).
+   */
+  readonly CancelMessages: MethodDefinition<CancelMessagesRequest, CancelMessagesResponse>;
+  /**
    * Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
    * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
    */
@@ -450,7 +460,7 @@ export interface SubscriptionsService extends ServiceDefinition {
 }
 
 /** Any RPC of Subscriptions. */
-export type SubscriptionsMethod = 'Consume' | 'DeclareSubscription' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'MergeStates' | 'Call' | 'AwaitReplies' | 'AwaitRepliesStream';
+export type SubscriptionsMethod = 'Consume' | 'DeclareSubscription' | 'CreateSubscription' | 'AlterSubscription' | 'ListSubscriptions' | 'DescribeSubscription' | 'DeleteSubscription' | 'ResetSubscription' | 'PauseSubscription' | 'ResumeSubscription' | 'RewindGroup' | 'ExplainGroup' | 'ListParkedGroups' | 'ListWaitingGroups' | 'ResolveGroup' | 'CancelMessages' | 'DiscardSends' | 'ListSubscriptionActions' | 'GetState' | 'ListStates' | 'SetState' | 'MergeStates' | 'Call' | 'AwaitReplies' | 'AwaitRepliesStream';
 
 /** For clients, and for `server.addService`. */
 export const subscriptionsService: SubscriptionsService = {
@@ -469,6 +479,7 @@ export const subscriptionsService: SubscriptionsService = {
   ListParkedGroups: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListParkedGroups'),
   ListWaitingGroups: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListWaitingGroups'),
   ResolveGroup: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ResolveGroup'),
+  CancelMessages: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'CancelMessages'),
   DiscardSends: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'DiscardSends'),
   ListSubscriptionActions: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'ListSubscriptionActions'),
   GetState: smallMethod(SUBSCRIPTIONS_SERVICE_NAME, 'GetState'),
@@ -877,6 +888,7 @@ export interface SmallCalls {
   readonly ExplainGroup: [ExplainGroupRequest, ExplainGroupResponse];
   readonly ListWaitingGroups: [ListWaitingGroupsRequest, ListWaitingGroupsResponse];
   readonly ResolveGroup: [ResolveGroupRequest, ResolveGroupResponse];
+  readonly CancelMessages: [CancelMessagesRequest, CancelMessagesResponse];
   readonly DiscardSends: [DiscardSendsRequest, DiscardSendsResponse];
   readonly ListSubscriptionActions: [ListSubscriptionActionsRequest, ListSubscriptionActionsResponse];
   readonly GetState: [GetStateRequest, GetStateResponse];
@@ -994,6 +1006,7 @@ export const REQUEST_TYPES = {
   MERGE_STATES: 75,
   SEARCH_GROUPS: 76,
   PREVIEW_REPAIR: 77,
+  CANCEL_MESSAGES: 78,
 } as const;
 
 // MessageStatus
@@ -2777,7 +2790,8 @@ export interface ConsumeEvent {
   /**
    * Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
    * - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-   *   GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution).
+   *   GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution),
+   *   CANCELLED (the messages up to `last_sequence` are cancelled, and later ones come again).
    * - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
    *   that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
    * - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
@@ -3324,6 +3338,30 @@ export interface WaitingGroup {
   readonly stuckSend: UnsentMessages | null;
 }
 
+export interface CancelMessagesRequest {
+  readonly topic: string;
+  /** The subscription. */
+  readonly name: string;
+  readonly group: string;
+  /** The sequence of the last message to cancel, from 1. Give either this or `all`. */
+  readonly upTo: number;
+  /** Cancels all messages that the group has now. A repeat also cancels those that came since. */
+  readonly all: boolean;
+  /**
+   * Optional, with `up_to`: the route epoch of that message's receipt. A group that has expired
+   * begins again at sequence 1, and this keeps the call from cancelling its new messages.
+   */
+  readonly routeEpoch: number;
+  /** Who asks and why, each up to 256 bytes, for the audit log. */
+  readonly who: string;
+  readonly why: string;
+}
+
+export interface CancelMessagesResponse {
+  /** Messages that this call has cancelled. Those that were settled before do not count. */
+  readonly cancelled: number;
+}
+
 export interface DiscardSendsRequest {
   readonly topic: string;
   /** The subscription. */
@@ -3530,8 +3568,9 @@ export interface CallAnswer {
   /**
    * GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
    * message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
-   * settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply
-   * will come. Any other code: the node could not find out.
+   * settled, and has no reply. CANCELLED: CancelMessages has settled it. UNKNOWN_SUBSCRIPTION,
+   * UNKNOWN_TOPIC: it was deleted, so no reply will come. Any other code: the node could not find
+   * out.
    */
   readonly code: string;
   /** With `code`: why, for people. It has no text of a handler or an operator. */
@@ -3543,8 +3582,8 @@ export interface CallAnswer {
    */
   readonly reason?: string;
   /**
-   * With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
-   * certainly none was, or `unknown`.
+   * With NO_REPLY and CANCELLED: `committed` if a step for the message was committed,
+   * `not-committed` if certainly none was, or `unknown`.
    */
   readonly stepOutcome?: string;
   /**
@@ -4514,6 +4553,12 @@ export interface WorkResponse {
   readonly extraWaitMs: number;
   /** Only in heartbeats, and only with the header `seriatim-worker-slots`. */
   readonly status?: WorkStatus | null;
+  /**
+   * Those of this response's `lost_tasks` whose first open message was cancelled, or in a batch
+   * that of one part. That is no fault, so do not warn of it. Messages that the cancel does not
+   * cover come again.
+   */
+  readonly cancelledTasks?: readonly number[];
 }
 
 export interface WorkStatus {

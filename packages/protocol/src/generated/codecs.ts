@@ -1056,6 +1056,7 @@ export function writeWorkResponse(writer: WireWriter, from: Fields<WorkResponse>
   writer.packedField(2, from.lostTasks ?? NONE);
   writer.varintField(3, from.extraWaitMs ?? 0);
   if (from.status) messageField(writer, 4, from.status, writeWorkStatus);
+  writer.packedField(5, from.cancelledTasks ?? NONE);
 }
 
 /** Reads WorkResponse. Throws a RangeError where the bytes are none. */
@@ -1064,6 +1065,7 @@ export function readWorkResponse(reader: WireReader): WorkResponse {
   const lostTasks: number[] = [];
   let extraWaitMs: number = 0;
   let status: WorkStatus | null = null;
+  const cancelledTasks: number[] = [];
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -1071,10 +1073,11 @@ export function readWorkResponse(reader: WireReader): WorkResponse {
       case 18: case 16: reader.repeated(tag & 7, lostTasks); break;
       case 24: extraWaitMs = reader.varint(); break;
       case 34: status = readWorkStatus(innerReader(reader)); break;
+      case 42: case 40: reader.repeated(tag & 7, cancelledTasks); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { tasks, lostTasks, extraWaitMs, status };
+  return { tasks, lostTasks, extraWaitMs, status, cancelledTasks };
 }
 
 /** The bytes of WorkResponse. */

@@ -194,4 +194,9 @@ export const CODES = {
   BACKLOG_FULL: ['RESOURCE_EXHAUSTED', true],
   /** The change has a consequence that the request has not accepted. The message says which. */
   CONFIRMATION_NEEDED: ['FAILED_PRECONDITION', false],
+  /**
+   * The message was cancelled for this subscription, so no step of it is stored. Clients also give
+   * this code when the caller itself ends a call.
+   */
+  CANCELLED: ['FAILED_PRECONDITION', false],
 } as const;

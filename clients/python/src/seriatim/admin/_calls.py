@@ -1036,6 +1036,51 @@ class Admin:
             "Subscriptions", "ResolveGroup", fields, types.ResolveGroupResponse, timeout, repeatable=False
         )
 
+    def cancel_messages(
+        self,
+        topic: str,
+        name: str,
+        group: str,
+        *,
+        up_to: int = 0,
+        all: bool = False,
+        route_epoch: int = 0,
+        who: str = "",
+        why: str = "",
+        timeout: Duration = 30,
+    ) -> types.CancelMessagesResponse:
+        """Cancels a group's messages up to a sequence, in this subscription only. They count as
+        settled, without a failure or a dead letter. The subscription never starts them again,
+        and stores no step of theirs. A handler that has one loses its lease, and waiting calls
+        get CANCELLED. A parked group continues, and a pause stays. With `up_to`, a repeat is
+        harmless. NOT_FOUND: UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE:
+        SEQUENCE_OUT_OF_RANGE (after the group's last message). INVALID_ARGUMENT: INVALID_GROUP,
+        INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at feature level 10).
+
+        Args:
+            name: The subscription.
+            up_to: The sequence of the last message to cancel, from 1. Give either this or `all`.
+            all: Cancels all messages that the group has now. A repeat also cancels those that
+                came since.
+            route_epoch: Optional, with `up_to`: the route epoch of that message's receipt. A
+                group that has expired begins again at sequence 1, and this keeps the call from
+                cancelling its new messages.
+            who: Who asks and why, each up to 256 bytes, for the audit log.
+        """
+        fields: dict[str, object] = {
+            "topic": name_of(topic, "topic"),
+            "name": name_of(name, "name"),
+            "group": name_of(group, "group"),
+            "up_to": up_to,
+            "all": all,
+            "route_epoch": route_epoch,
+            "who": who,
+            "why": why,
+        }
+        return self._invoker.call(
+            "Subscriptions", "CancelMessages", fields, types.CancelMessagesResponse, timeout, repeatable=False
+        )
+
     def discard_sends(
         self,
         topic: str,
@@ -1306,6 +1351,7 @@ class AsyncAdmin:
     list_parked_groups = streaming(Admin.list_parked_groups)
     list_waiting_groups = awaitable(Admin.list_waiting_groups)
     resolve_group = awaitable(Admin.resolve_group)
+    cancel_messages = awaitable(Admin.cancel_messages)
     discard_sends = awaitable(Admin.discard_sends)
     list_subscription_actions = awaitable(Admin.list_subscription_actions)
     get_state = awaitable(Admin.get_state)

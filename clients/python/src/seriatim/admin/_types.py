@@ -1313,6 +1313,14 @@ class WaitingGroup:
 
 
 @dataclass(frozen=True, kw_only=True)
+class CancelMessagesResponse:
+    """The result of `cancel_messages`."""
+
+    cancelled: int = 0
+    """Messages that this call has cancelled. Those that were settled before do not count."""
+
+
+@dataclass(frozen=True, kw_only=True)
 class DiscardSendsResponse:
     """The result of `discard_sends`."""
 

@@ -104,6 +104,7 @@ class _RequestTypeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._En
     REQUEST_TYPE_MERGE_STATES: _RequestType.ValueType  # 75
     REQUEST_TYPE_SEARCH_GROUPS: _RequestType.ValueType  # 76
     REQUEST_TYPE_PREVIEW_REPAIR: _RequestType.ValueType  # 77
+    REQUEST_TYPE_CANCEL_MESSAGES: _RequestType.ValueType  # 78
 
 class RequestType(_RequestType, metaclass=_RequestTypeEnumTypeWrapper):
     """The calls that a server may support. GetCapabilities answers with these numbers, so that a client
@@ -188,6 +189,7 @@ REQUEST_TYPE_DECLARE_SUBSCRIPTION: RequestType.ValueType  # 74
 REQUEST_TYPE_MERGE_STATES: RequestType.ValueType  # 75
 REQUEST_TYPE_SEARCH_GROUPS: RequestType.ValueType  # 76
 REQUEST_TYPE_PREVIEW_REPAIR: RequestType.ValueType  # 77
+REQUEST_TYPE_CANCEL_MESSAGES: RequestType.ValueType  # 78
 global___RequestType = RequestType
 
 class _MessageStatus:

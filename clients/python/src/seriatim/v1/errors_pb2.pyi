@@ -216,6 +216,10 @@ class _ErrorCodeEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper._Enum
     """FAILED_PRECONDITION. The change has a consequence that the request has not accepted. The message
     says which.
     """
+    ERROR_CODE_CANCELLED: _ErrorCode.ValueType  # 70
+    """FAILED_PRECONDITION. The message was cancelled for this subscription, so no step of it is stored.
+    Clients also give this code when the caller itself ends a call.
+    """
 
 class ErrorCode(_ErrorCode, metaclass=_ErrorCodeEnumTypeWrapper):
     """The codes that a node answers. They travel as text, without the prefix ERROR_CODE_. A code never
@@ -418,5 +422,9 @@ beyond its retention while disk space is low. The message names the subscription
 ERROR_CODE_CONFIRMATION_NEEDED: ErrorCode.ValueType  # 69
 """FAILED_PRECONDITION. The change has a consequence that the request has not accepted. The message
 says which.
+"""
+ERROR_CODE_CANCELLED: ErrorCode.ValueType  # 70
+"""FAILED_PRECONDITION. The message was cancelled for this subscription, so no step of it is stored.
+Clients also give this code when the caller itself ends a call.
 """
 global___ErrorCode = ErrorCode

@@ -891,7 +891,8 @@ class ConsumeEvent(google.protobuf.message.Message):
     code: builtins.str
     """Depends on the kind. Treat an unknown code of LEADER_CHANGED or DRAINING as an empty one.
     - LEASE_LOST: the reason. LEASE_EXPIRED, LEASE_TAKEN (another holds it), NOT_LEADER,
-      GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution).
+      GROUP_PARKED, GENERATION_CHANGED (a reset), GROUP_REWOUND (a rewind or a resolution),
+      CANCELLED (the messages up to `last_sequence` are cancelled, and later ones come again).
     - LEADER_CHANGED: empty, or HANDED_OVER after a planned hand-over. Then the partition's rows
       that were refused with NOT_LEADER, and its rows after `decided_rows`, have had no effect.
     - DRAINING: empty, or ALL_ANSWERED just before the stream ends. Then the node has answered all
@@ -2144,6 +2145,65 @@ class WaitingGroup(google.protobuf.message.Message):
 global___WaitingGroup = WaitingGroup
 
 @typing.final
+class CancelMessagesRequest(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    TOPIC_FIELD_NUMBER: builtins.int
+    NAME_FIELD_NUMBER: builtins.int
+    GROUP_FIELD_NUMBER: builtins.int
+    UP_TO_FIELD_NUMBER: builtins.int
+    ALL_FIELD_NUMBER: builtins.int
+    ROUTE_EPOCH_FIELD_NUMBER: builtins.int
+    WHO_FIELD_NUMBER: builtins.int
+    WHY_FIELD_NUMBER: builtins.int
+    topic: builtins.str
+    name: builtins.str
+    """The subscription."""
+    group: builtins.str
+    up_to: builtins.int
+    """The sequence of the last message to cancel, from 1. Give either this or `all`."""
+    all: builtins.bool
+    """Cancels all messages that the group has now. A repeat also cancels those that came since."""
+    route_epoch: builtins.int
+    """Optional, with `up_to`: the route epoch of that message's receipt. A group that has expired
+    begins again at sequence 1, and this keeps the call from cancelling its new messages.
+    """
+    who: builtins.str
+    """Who asks and why, each up to 256 bytes, for the audit log."""
+    why: builtins.str
+    def __init__(
+        self,
+        *,
+        topic: builtins.str = ...,
+        name: builtins.str = ...,
+        group: builtins.str = ...,
+        up_to: builtins.int = ...,
+        all: builtins.bool = ...,
+        route_epoch: builtins.int = ...,
+        who: builtins.str = ...,
+        why: builtins.str = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["all", b"all", "group", b"group", "name", b"name", "route_epoch", b"route_epoch", "topic", b"topic", "up_to", b"up_to", "who", b"who", "why", b"why"]) -> None: ...
+
+global___CancelMessagesRequest = CancelMessagesRequest
+
+@typing.final
+class CancelMessagesResponse(google.protobuf.message.Message):
+    DESCRIPTOR: google.protobuf.descriptor.Descriptor
+
+    CANCELLED_FIELD_NUMBER: builtins.int
+    cancelled: builtins.int
+    """Messages that this call has cancelled. Those that were settled before do not count."""
+    def __init__(
+        self,
+        *,
+        cancelled: builtins.int = ...,
+    ) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cancelled", b"cancelled"]) -> None: ...
+
+global___CancelMessagesResponse = CancelMessagesResponse
+
+@typing.final
 class DiscardSendsRequest(google.protobuf.message.Message):
     DESCRIPTOR: google.protobuf.descriptor.Descriptor
 
@@ -2641,8 +2701,9 @@ class CallAnswer(google.protobuf.message.Message):
     code: builtins.str
     """GROUP_BLOCKED: the group is parked or paused. DEADLINE: the time is over. In both cases, the
     message will still be handled, and AwaitReplies can wait again. NO_REPLY: the message is
-    settled, and has no reply. UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: it was deleted, so no reply
-    will come. Any other code: the node could not find out.
+    settled, and has no reply. CANCELLED: CancelMessages has settled it. UNKNOWN_SUBSCRIPTION,
+    UNKNOWN_TOPIC: it was deleted, so no reply will come. Any other code: the node could not find
+    out.
     """
     message: builtins.str
     """With `code`: why, for people. It has no text of a handler or an operator."""
@@ -2652,8 +2713,8 @@ class CallAnswer(google.protobuf.message.Message):
     unless the caller may call ExplainGroup.
     """
     step_outcome: builtins.str
-    """With NO_REPLY: `committed` if a step for the message was committed, `not-committed` if
-    certainly none was, or `unknown`.
+    """With NO_REPLY and CANCELLED: `committed` if a step for the message was committed,
+    `not-committed` if certainly none was, or `unknown`.
     """
     refused: builtins.bool
     """The step has marked `reply` as a refusal. `code` is empty; give the caller the error REFUSED."""

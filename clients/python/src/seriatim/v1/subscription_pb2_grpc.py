@@ -109,6 +109,11 @@ class SubscriptionsStub(object):
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupRequest.SerializeToString,
                 response_deserializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupResponse.FromString,
                 )
+        self.CancelMessages = channel.unary_unary(
+                '/seriatim.v1.Subscriptions/CancelMessages',
+                request_serializer=seriatim_dot_v1_dot_subscription__pb2.CancelMessagesRequest.SerializeToString,
+                response_deserializer=seriatim_dot_v1_dot_subscription__pb2.CancelMessagesResponse.FromString,
+                )
         self.DiscardSends = channel.unary_unary(
                 '/seriatim.v1.Subscriptions/DiscardSends',
                 request_serializer=seriatim_dot_v1_dot_subscription__pb2.DiscardSendsRequest.SerializeToString,
@@ -325,6 +330,19 @@ class SubscriptionsServicer(object):
         context.set_details('Method not implemented!')
         raise NotImplementedError('Method not implemented!')
 
+    def CancelMessages(self, request, context):
+        """Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+        without a failure or a dead letter. The subscription never starts them again, and stores no step
+        of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A parked
+        group continues, and a pause stays. With `up_to`, a repeat is harmless. NOT_FOUND:
+        UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's last
+        message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+        feature level 10).
+        """
+        context.set_code(grpc.StatusCode.UNIMPLEMENTED)
+        context.set_details('Method not implemented!')
+        raise NotImplementedError('Method not implemented!')
+
     def DiscardSends(self, request, context):
         """Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
         UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
@@ -492,6 +510,11 @@ def add_SubscriptionsServicer_to_server(servicer, server):
                     servicer.ResolveGroup,
                     request_deserializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupRequest.FromString,
                     response_serializer=seriatim_dot_v1_dot_subscription__pb2.ResolveGroupResponse.SerializeToString,
+            ),
+            'CancelMessages': grpc.unary_unary_rpc_method_handler(
+                    servicer.CancelMessages,
+                    request_deserializer=seriatim_dot_v1_dot_subscription__pb2.CancelMessagesRequest.FromString,
+                    response_serializer=seriatim_dot_v1_dot_subscription__pb2.CancelMessagesResponse.SerializeToString,
             ),
             'DiscardSends': grpc.unary_unary_rpc_method_handler(
                     servicer.DiscardSends,
@@ -820,6 +843,23 @@ class Subscriptions(object):
         return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/ResolveGroup',
             seriatim_dot_v1_dot_subscription__pb2.ResolveGroupRequest.SerializeToString,
             seriatim_dot_v1_dot_subscription__pb2.ResolveGroupResponse.FromString,
+            options, channel_credentials,
+            insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
+
+    @staticmethod
+    def CancelMessages(request,
+            target,
+            options=(),
+            channel_credentials=None,
+            call_credentials=None,
+            insecure=False,
+            compression=None,
+            wait_for_ready=None,
+            timeout=None,
+            metadata=None):
+        return grpc.experimental.unary_unary(request, target, '/seriatim.v1.Subscriptions/CancelMessages',
+            seriatim_dot_v1_dot_subscription__pb2.CancelMessagesRequest.SerializeToString,
+            seriatim_dot_v1_dot_subscription__pb2.CancelMessagesResponse.FromString,
             options, channel_credentials,
             insecure, call_credentials, compression, wait_for_ready, timeout, metadata)
 

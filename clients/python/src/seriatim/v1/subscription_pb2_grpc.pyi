@@ -186,6 +186,19 @@ class SubscriptionsStub:
     RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
     """
 
+    CancelMessages: grpc.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.CancelMessagesRequest,
+        seriatim.v1.subscription_pb2.CancelMessagesResponse,
+    ]
+    """Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+    without a failure or a dead letter. The subscription never starts them again, and stores no step
+    of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A parked
+    group continues, and a pause stays. With `up_to`, a repeat is harmless. NOT_FOUND:
+    UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's last
+    message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+    feature level 10).
+    """
+
     DiscardSends: grpc.UnaryUnaryMultiCallable[
         seriatim.v1.subscription_pb2.DiscardSendsRequest,
         seriatim.v1.subscription_pb2.DiscardSendsResponse,
@@ -442,6 +455,19 @@ class SubscriptionsAsyncStub:
     UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
     INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
     RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+    """
+
+    CancelMessages: grpc.aio.UnaryUnaryMultiCallable[
+        seriatim.v1.subscription_pb2.CancelMessagesRequest,
+        seriatim.v1.subscription_pb2.CancelMessagesResponse,
+    ]
+    """Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+    without a failure or a dead letter. The subscription never starts them again, and stores no step
+    of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A parked
+    group continues, and a pause stays. With `up_to`, a repeat is harmless. NOT_FOUND:
+    UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's last
+    message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+    feature level 10).
     """
 
     DiscardSends: grpc.aio.UnaryUnaryMultiCallable[
@@ -730,6 +756,21 @@ class SubscriptionsServicer(metaclass=abc.ABCMeta):
         UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED, HEAD_CHANGED. INVALID_ARGUMENT:
         INVALID_MESSAGE, INVALID_GROUP, MESSAGE_TOO_LARGE (all about the replacement).
         RESOURCE_EXHAUSTED: OVERLOADED (this partition has too many replacements).
+        """
+
+    @abc.abstractmethod
+    def CancelMessages(
+        self,
+        request: seriatim.v1.subscription_pb2.CancelMessagesRequest,
+        context: _ServicerContext,
+    ) -> typing.Union[seriatim.v1.subscription_pb2.CancelMessagesResponse, collections.abc.Awaitable[seriatim.v1.subscription_pb2.CancelMessagesResponse]]:
+        """Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+        without a failure or a dead letter. The subscription never starts them again, and stores no step
+        of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A parked
+        group continues, and a pause stays. With `up_to`, a repeat is harmless. NOT_FOUND:
+        UNKNOWN_GROUP (only with `up_to`). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's last
+        message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+        feature level 10).
         """
 
     @abc.abstractmethod

@@ -254,6 +254,7 @@ class WorkResponse(google.protobuf.message.Message):
     LOST_TASKS_FIELD_NUMBER: builtins.int
     EXTRA_WAIT_MS_FIELD_NUMBER: builtins.int
     STATUS_FIELD_NUMBER: builtins.int
+    CANCELLED_TASKS_FIELD_NUMBER: builtins.int
     extra_wait_ms: builtins.int
     """Above 0: the next response is large, and heartbeats can't overtake it on a slow link. Wait this
     many milliseconds for it, in addition to the 5 seconds. The other fields are empty then.
@@ -272,6 +273,13 @@ class WorkResponse(google.protobuf.message.Message):
     def status(self) -> global___WorkStatus:
         """Only in heartbeats, and only with the header `seriatim-worker-slots`."""
 
+    @property
+    def cancelled_tasks(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Those of this response's `lost_tasks` whose first open message was cancelled, or in a batch
+        that of one part. That is no fault, so do not warn of it. Messages that the cancel does not
+        cover come again.
+        """
+
     def __init__(
         self,
         *,
@@ -279,9 +287,10 @@ class WorkResponse(google.protobuf.message.Message):
         lost_tasks: collections.abc.Iterable[builtins.int] | None = ...,
         extra_wait_ms: builtins.int = ...,
         status: global___WorkStatus | None = ...,
+        cancelled_tasks: collections.abc.Iterable[builtins.int] | None = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["status", b"status"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["extra_wait_ms", b"extra_wait_ms", "lost_tasks", b"lost_tasks", "status", b"status", "tasks", b"tasks"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["cancelled_tasks", b"cancelled_tasks", "extra_wait_ms", b"extra_wait_ms", "lost_tasks", b"lost_tasks", "status", b"status", "tasks", b"tasks"]) -> None: ...
 
 global___WorkResponse = WorkResponse
 

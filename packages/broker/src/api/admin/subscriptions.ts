@@ -37,7 +37,7 @@ const RETRY_MILLISECONDS = 25;
 
 type SubscriptionCall = Exclude<
   SubscriptionsMethod & keyof SmallCalls,
-  GroupCall | 'Call' | 'CreateSubscription' | 'DeclareSubscription'
+  GroupCall | 'CancelMessages' | 'Call' | 'CreateSubscription' | 'DeclareSubscription'
 >;
 
 /**

@@ -15,7 +15,7 @@
  * - since version 3: the subscriptions (SubscriptionsState.write); since version 6 their actions
  *   have the names of ended groups, and since version 16 each one ends with its streaks of failures.
  *   Since version 17, a streak has its postponed time. Since version 18, v removed and v end of the
- *   history follow the start.
+ *   history follow the start. Since version 19, its cancels come before its rows.
  * - since version 7: the sleeping groups (SleepSummary.write)
  * - since version 8: the timers (TimerTable.image)
  * - since version 9: states, outboxes and marks (StepsState.image)
@@ -50,7 +50,7 @@ import { ReplyTable } from './replies/reply-table.ts';
 import { mustHold, ShardFault } from './shard-fault.ts';
 import { SleepSummary } from './sleep-summary.ts';
 import { StepsState } from './steps/steps-state.ts';
-import { HISTORY_SINCE } from './subscription-progress.ts';
+import { CANCELS_SINCE } from './subscription-progress.ts';
 import { SubscriptionsState } from './subscription-state.ts';
 import type { TimerTable } from './timers/timer-table.ts';
 import { WriterFences } from './writer-fences.ts';
@@ -67,7 +67,7 @@ const SECTIONS = [
     ...GROUP_PARTS.map(({ image }) => image),
   ]),
 ].sort((a, b) => a.since - b.since);
-const IMAGE_VERSION = Math.max(NAMED_WRITERS_SINCE, HISTORY_SINCE, ...SECTIONS.map(({ since }) => since));
+const IMAGE_VERSION = Math.max(NAMED_WRITERS_SINCE, CANCELS_SINCE, ...SECTIONS.map(({ since }) => since));
 /** The first image version that lists the groups that moved away. No older one is written. */
 const FORMER_GROUPS_SINCE = 5;
 /** Largest chunk that the log store accepts. */

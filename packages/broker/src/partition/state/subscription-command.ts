@@ -58,8 +58,9 @@ export const ACTION_NAMES = [
   'set-state',
   'discard-sends',
   'delete',
-  // Needs feature level 11.
+  // These need feature level 11.
   'cancel-timer',
+  'cancel',
 ] as const;
 
 export interface Position {

@@ -1,9 +1,10 @@
 import type { ByteReader, ByteWriter } from '@seriatim/bytes';
 import { isAutomatic } from '../../contracts/action-filter.ts';
 import type { ActionRecord, SubscriptionId } from '../../contracts/subscription.ts';
+import { CancelledRanges } from './cancelled-ranges.ts';
 import { ENDED, type GroupKey } from './group-key.ts';
 import { readStreak, writeStreak } from './subscription-command.ts';
-import { FLAG_BEHIND, SubscriptionRows } from './subscription-rows.ts';
+import { FLAG_BEHIND, type Row, SubscriptionRows } from './subscription-rows.ts';
 
 /** Actions kept of a subscription. Part of the replicated state, so the same on all replicas. */
 export const ACTIONS_KEPT = 1000;
@@ -18,6 +19,8 @@ export const STREAKS_SINCE = 16;
 export const POSTPONED_TIME_SINCE = 17;
 /** The first image version that has `removedBeforeStart` and `historyEnd`. */
 export const HISTORY_SINCE = 18;
+/** The first image version that has the cancels. */
+export const CANCELS_SINCE = 19;
 
 /** What was done to a group; `key` as in {@link SubscriptionRows}, `sequence` its head before. */
 export interface KeptAction extends Omit<ActionRecord, 'group'> {
@@ -49,6 +52,7 @@ export class SubscriptionProgress {
   rows: SubscriptionRows = new SubscriptionRows();
   readonly sessions: Set<string> = new Set();
   actions: KeptAction[] = [];
+  cancels: CancelledRanges = new CancelledRanges();
   /** The rewinds that this replica has applied. Images don't have it, so replicas may differ. */
   rewinds = 0;
 
@@ -56,9 +60,16 @@ export class SubscriptionProgress {
     this.id = id as SubscriptionId;
   }
 
+  /** Call it when the group has the row that the action has given it. */
   note(action: KeptAction): void {
-    this.actions.push(action);
-    if (action.action === 'rewind') this.rewinds++;
+    const { key, sequence } = action;
+    const row = (): Row => this.rows.row(this.rows.find(key));
+    // Applications cancel routinely, and that must not displace what operators did.
+    if (action.action === 'cancel') this.cancels.add(key, sequence, row());
+    else this.actions.push(action);
+    if (action.action !== 'rewind') return;
+    this.rewinds++;
+    if (!this.cancels.isEmpty) this.cancels.rewind(key, row());
   }
 
   /**
@@ -85,6 +96,7 @@ export class SubscriptionProgress {
     copy.rows = this.rows.copy();
     for (const session of this.sessions) copy.sessions.add(session);
     copy.actions = [...this.actions];
+    copy.cancels = this.cancels.copy();
     return copy;
   }
 }
@@ -115,6 +127,7 @@ export function* writeSubscription(
   writer.varint(subscription.sessions.size);
   for (const session of subscription.sessions) writer.string(session);
   yield;
+  if (version >= CANCELS_SINCE) subscription.cancels.write(writer);
   yield* subscription.rows.write(writer);
   writer.varint(subscription.actions.length);
   for (const action of subscription.actions) {
@@ -155,6 +168,7 @@ export function* readSubscription(
   subscription.done = reader.varint();
   subscription.lost = reader.varint();
   for (let left = reader.varint(); left > 0; left--) subscription.sessions.add(reader.string());
+  if (version >= CANCELS_SINCE) subscription.cancels = CancelledRanges.read(reader);
   subscription.rows = yield* SubscriptionRows.read(reader);
   for (let left = reader.varint(); left > 0; left--) {
     const time = reader.varint();

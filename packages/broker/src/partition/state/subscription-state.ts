@@ -21,6 +21,7 @@ import {
   type Standing,
 } from './subscription-command.ts';
 import {
+  CANCELS_SINCE,
   ENDED_NAMES_SINCE,
   GENERATION_START_SINCE,
   HISTORY_SINCE,
@@ -152,6 +153,7 @@ export class SubscriptionsState {
   /** The lowest image version that can hold the subscriptions; 0: any. */
   get versionMin(): number {
     const all = [...this.all()];
+    if (all.some(({ cancels }) => !cancels.isEmpty)) return CANCELS_SINCE;
     if (all.some(({ historyEnd, removedBeforeStart }) => historyEnd > 0 || removedBeforeStart > 0))
       return HISTORY_SINCE;
     if (all.some(({ rows }) => rows.streaks.some(({ postponed }) => postponed > 0)))

@@ -312,6 +312,7 @@ export const SUBJECTS: Readonly<Record<string, Subject>> = {
       reset: () => ({ ...place, start: { time: 5 }, options: { ...actor(), dryRun: false } }),
       pause: () => ({ ...place, options: { ...actor(), group: 'g' } }),
       resume: () => ({ ...place, options: { ...actor(), group: 'g' } }),
+      cancel: () => ({ ...group, options: { ...actor(), upTo: 1 } }),
       listActions: () => ({ ...place, options: { ...call(), group: 'g', limit: 5 } }),
       state: refused('INVALID_SUBSCRIPTION', () => ({ ...group, options: call() })),
       listStates: refused('INVALID_SUBSCRIPTION', () => ({

@@ -1,5 +1,5 @@
 import { RefusalError } from '@seriatim/protocol';
-import type { StaySize, StayToDiscard, SubscriptionGeneration } from '../../../contracts/move.ts';
+import type { StayRange, StaySize, StayToDiscard, SubscriptionGeneration } from '../../../contracts/move.ts';
 import type { Actor } from '../../../contracts/subscription.ts';
 import { type GroupKey, groupOfKey } from '../../state/group-key.ts';
 import type { StayView } from '../../state/stay-view.ts';
@@ -111,11 +111,14 @@ const laterThan = (here: GroupRef, stays: readonly StaySize[] = []): readonly St
 export function staySizes(here: readonly StayView[], partition: number): readonly StaySize[] {
   const present = here.at(-1);
   if (present === undefined || present.isFormer) return [];
-  const { earlier, routeEpoch, lastSequence } = present;
-  const firstSequence = (earlier.at(-1)?.lastSequence ?? 0) + 1;
-  return [...earlier, { partition, routeEpoch, firstSequence, lastSequence }].map((stay) => ({
-    partition: stay.partition,
-    routeEpoch: stay.routeEpoch,
-    messages: stay.lastSequence - stay.firstSequence + 1,
+  return stayRanges(present, partition).map(({ firstSequence, lastSequence, ...stay }) => ({
+    ...stay,
+    messages: lastSequence - firstSequence + 1,
   }));
+}
+
+/** The earlier stays of a group, and then its present one, which is in `partition`. */
+export function stayRanges({ earlier, routeEpoch, lastSequence }: StayView, partition: number): StayRange[] {
+  const firstSequence = (earlier.at(-1)?.lastSequence ?? 0) + 1;
+  return [...earlier, { partition, routeEpoch, firstSequence, lastSequence }];
 }

@@ -12,7 +12,9 @@ import type {
   MovedIdsQuestion,
   Remainder,
   SealedGroups,
+  StayRange,
   StaySize,
+  StayToCancel,
   StayToDiscard,
   SubscriptionGeneration,
 } from '../../../contracts/move.ts';
@@ -81,7 +83,7 @@ import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher
 import { type StepPageOptions, stepPage } from '../history/step-page.ts';
 import { keepsMovedIds } from '../ids/moved-id-expiry.ts';
 import { sealableGroups } from '../ids/sealable-groups.ts';
-import { LaterStays, type LaterStaysOptions, staySizes } from '../moves/later-stays.ts';
+import { LaterStays, type LaterStaysOptions, stayRanges, staySizes } from '../moves/later-stays.ts';
 import { remainderOf, unsettledIfReplied } from '../moves/remainders.ts';
 import { type AwakeCountOptions, countAwake } from '../sleep/awake-count.ts';
 import { groupMemory } from '../sleep/group-memory.ts';
@@ -107,12 +109,10 @@ import { planParked, planRetrying } from './repair-plan.ts';
 import { findStart } from './start-position.ts';
 import { subscriptionLag } from './subscription-lag.ts';
 import { headAhead } from './timer-ahead.ts';
-import { waitUntil } from './wait-until.ts';
+import { untilCommitted } from './wait-until.ts';
 import { waitingList } from './waiting-list.ts';
 
 const QUICK_RECORDS_MAX = 4_096;
-/** How long an explanation waits for the commit of the steps that it counts. */
-const COMMIT_MILLISECONDS_MAX = 1_000;
 
 /** What administration needs. */
 export interface GroupAdministrationOptions
@@ -487,6 +487,28 @@ export class GroupAdministration implements PartitionAdministration {
     );
   }
 
+  stayRanges(group: string, deadline: number): Promise<readonly StayRange[]> {
+    const { partition, sleeping } = this.#options;
+    return this.#by(deadline, () =>
+      sleeping.staysFor(group, 'present', (stays) => {
+        const present = stays.at(-1);
+        if (present?.isFormer) throw new RefusalError('STALE_ROUTE', 'the group moves; try again');
+        return present === undefined ? [] : stayRanges(present, partition);
+      }),
+    );
+  }
+
+  cancelStay(
+    { id, generation }: SubscriptionGeneration,
+    stay: StayToCancel,
+    deadline: number,
+  ): Promise<number> {
+    return this.#byAwake([stay.group], deadline, () => {
+      this.#deletion.requireIdle(stay.group);
+      return this.#operator.cancelStay(this.#dispatcher(id), generation, stay, deadline);
+    });
+  }
+
   storedState(subscription: SubscriptionId, name: string, deadline: number): Promise<{ stored: Uint8Array }> {
     return this.#by(deadline, () =>
       this.#options.sleeping.staysFor(name, 'present', async (stays) => {
@@ -619,15 +641,7 @@ export class GroupAdministration implements PartitionAdministration {
    * that names the head would overwrite the step.
    */
   async #untilStateCommitted({ progress }: SubscriptionDispatcher, key: GroupKey): Promise<void> {
-    if (progress.effects.stateOf(key) === undefined) return;
-    let isCommitted = false;
-    const answered = (): void => {
-      isCommitted = true;
-    };
-    progress.answerLater({ lastNumber: 0, handledCount: 0, answered });
-    await waitUntil(this.#options, COMMIT_MILLISECONDS_MAX, () => isCommitted);
-    if (!isCommitted)
-      throw new RefusalError('NOT_READY', "the group's last steps are not stored yet; try again");
+    if (progress.effects.stateOf(key) !== undefined) await untilCommitted(this.#options, progress);
   }
 
   /** The key of the group's first stay that has a stuck send. */

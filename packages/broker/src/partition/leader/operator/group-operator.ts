@@ -1,11 +1,12 @@
 import { RefusalError } from '@seriatim/protocol';
-import type { StayToDiscard } from '../../../contracts/move.ts';
+import type { GroupRoute, StayToCancel, StayToDiscard } from '../../../contracts/move.ts';
 import type { Actor, GroupAction, GroupActionResult } from '../../../contracts/subscription.ts';
 import type { Head } from '../../read/log-reader.ts';
 import { groupAt } from '../../state/former-groups.ts';
 import { type GroupKey, groupOfKey, keyOfGroup, UNGROUPED_KEY } from '../../state/group-key.ts';
 import { NO_STATE } from '../../state/steps/step-command.ts';
 import { ACTION_NAMES, encodeAction } from '../../state/subscription-command.ts';
+import { firstUnsettled } from '../../state/subscription-progress.ts';
 import {
   FLAG_PAUSED,
   FLAGS_BLOCKING,
@@ -22,6 +23,7 @@ import type { Outboxes } from '../steps/outboxes.ts';
 import { committed } from '../term/committed.ts';
 import { GroupRef } from '../term/group-ref.ts';
 import { forCaller, unlessRefused } from '../term/refusals.ts';
+import { endCancelledLease } from './cancelled-lease.ts';
 import { changed, discardLimit, MORE_MESSAGES, requireEtag } from './group-etag.ts';
 import {
   discarded,
@@ -33,18 +35,22 @@ import {
   outcomeOf,
   outOfRange,
   parkedForDiscard,
+  passesHead,
   removedOf,
   takesRetrying,
   waiting,
 } from './group-outcome.ts';
-import { look, pauseReasonOf, standingBy } from './group-standing.ts';
+import { look, pauseReasonOf, standingBy, standingOf } from './group-standing.ts';
 import { PassedCancels } from './passed-cancels.ts';
 import { mayBeRepeat } from './repeated-resolution.ts';
 import { StateCorrection } from './state-correction.ts';
 import { headAhead, timerAhead, timersEndedBy } from './timer-ahead.ts';
+import { untilCommitted, waitUntil } from './wait-until.ts';
 
 /** How often an action reads a group that keeps changing before it gives up. */
 const LOOKS_MAX = 20;
+/** How long a cancel waits for the holder's confirmation. It covers the time to resume a lease. */
+const HOLDER_MILLISECONDS_MAX = 2_500;
 
 /** What an operator's command needs. */
 export interface GroupOperatorOptions
@@ -80,15 +86,27 @@ export class GroupOperator {
     action: GroupAction,
     deadline: number,
   ): Promise<GroupActionResult> {
-    const keys = this.#acting.get(dispatcher) ?? [];
-    this.#acting.set(dispatcher, keys);
-    const isRepeat = mayBeRepeat(dispatcher, key, action, keys.includes(key));
-    keys.push(key);
-    try {
-      return await this.#act(dispatcher, key, action, isRepeat, deadline);
-    } finally {
-      keys.splice(keys.indexOf(key), 1);
-    }
+    const isRepeat = mayBeRepeat(dispatcher, key, action, this.isActing(dispatcher, key));
+    return this.#whileActing(dispatcher, key, () => this.#act(dispatcher, key, action, isRepeat, deadline));
+  }
+
+  /** See PartitionMoves.cancelStay. */
+  async cancelStay(
+    dispatcher: SubscriptionDispatcher,
+    generation: number,
+    stay: StayToCancel,
+    deadline: number,
+  ): Promise<number> {
+    const key = stayKey(dispatcher, generation, stay);
+    if (key === UNGROUPED_KEY) return 0;
+    const { count, isHeard } = await this.#whileActing(dispatcher, key, () =>
+      this.#cancel(dispatcher, key, stay.upTo, deadline),
+    );
+    const milliseconds = Math.min(HOLDER_MILLISECONDS_MAX, (deadline - this.#options.clock.now()) / 2);
+    const heard = waitUntil(this.#options, milliseconds, () => isHeard() && !dispatcher.recovery.open);
+    // The cancel is applied, so the end of the term must not refuse it.
+    await unlessRefused(() => forCaller(heard), undefined);
+    return count;
   }
 
   /** See PartitionMoves.discardStay. */
@@ -99,11 +117,7 @@ export class GroupOperator {
     actor: Actor,
     deadline: number,
   ): Promise<number> {
-    const { applied, state } = dispatcher;
-    if (applied.generation !== generation) {
-      throw new RefusalError('SUBSCRIPTION_NOT_READY', 'the subscription is being reset; try again');
-    }
-    const key = keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
+    const key = stayKey(dispatcher, generation, { group, routeEpoch });
     if (key === UNGROUPED_KEY) return 0;
     const action = { ...actor, type: 'discard', headSequence: 0 } as const;
     const operation = this.#operation({ dispatcher, key, action, target: null, isRepeat: false, deadline });
@@ -120,6 +134,64 @@ export class GroupOperator {
       await this.#propose(operation, before, outcome);
       return outcome.settled;
     });
+  }
+
+  async #whileActing<T>(
+    dispatcher: SubscriptionDispatcher,
+    key: GroupKey,
+    run: () => Promise<T>,
+  ): Promise<T> {
+    const keys = this.#acting.get(dispatcher) ?? [];
+    this.#acting.set(dispatcher, keys);
+    keys.push(key);
+    try {
+      return await run();
+    } finally {
+      keys.splice(keys.indexOf(key), 1);
+    }
+  }
+
+  async #cancel(
+    dispatcher: SubscriptionDispatcher,
+    key: GroupKey,
+    upTo: number,
+    deadline: number,
+  ): Promise<{ readonly count: number; readonly isHeard: () => boolean }> {
+    const { log, progress, state } = dispatcher;
+    const group = new GroupRef(state, key);
+    const open = await log.head(key, Math.max(firstUnsettled(dispatcher.applied, key), state.lowWatermark));
+    // A row has one route epoch, so it can't pass these messages and leave the older ones.
+    if (open !== null && open.routeEpoch !== group.routeEpoch)
+      throw new RefusalError(
+        'STALE_ROUTE',
+        'messages from before the group began again come first; try later',
+      );
+    const { next, settled } = await standingOf(dispatcher, key);
+    const found = settled >= upTo ? null : await log.head(key, Math.max(next, state.lowWatermark), upTo);
+    const action = { type: 'cancel', upTo, who: '', why: '' } as const;
+    const target = found?.sequence === upTo ? found : null;
+    const operation = this.#operation({ dispatcher, key, action, target, isRepeat: false, deadline });
+    return this.#whenSeen(operation, async (before) => {
+      requireServing(dispatcher);
+      if (group.key === null) return { count: 0, isHeard: () => true };
+      // A rewind makes `target` outdated, and a leader change can undo an action that is not applied.
+      if (before.settled < settled || this.#proposedFor(dispatcher, key) !== undefined)
+        throw new RefusalError('NOT_READY', 'another action on the group is under way; try again');
+      if (before.settled >= upTo) {
+        await untilCommitted(this.#options, progress);
+        return { count: 0, isHeard: () => true };
+      }
+      const outcome = outcomeOf(operation, before);
+      let isHeard = (): boolean => true;
+      await this.#propose(operation, before, outcome, () => {
+        isHeard = endCancelledLease(dispatcher, key, upTo);
+      });
+      return { count: outcome.settled, isHeard };
+    });
+  }
+
+  #proposedFor(dispatcher: SubscriptionDispatcher, key: GroupKey): Operation | undefined {
+    return [...this.#proposed].find((one) => one.dispatcher === dispatcher && one.key === key);
   }
 
   async #act(
@@ -157,7 +229,7 @@ export class GroupOperator {
     const { action, dispatcher, key } = operation;
     requireServing(dispatcher);
     // An etag has only the actions that are applied.
-    const other = [...this.#proposed].find((one) => one.dispatcher === dispatcher && one.key === key);
+    const other = this.#proposedFor(dispatcher, key);
     if (other?.action.type === action.type && (action.type === 'pause' || action.type === 'resume'))
       throw new RefusalError(
         'NOT_READY',
@@ -247,7 +319,7 @@ export class GroupOperator {
       await headAhead(dispatcher, key, before);
       return;
     }
-    if (before === null || (isResolution(action) && seen?.from !== before.next)) {
+    if (before === null || (passesHead(action) && seen?.from !== before.next)) {
       operation.seen = await look(dispatcher, key, before?.next ?? dispatcher.window.floor);
       return;
     }
@@ -283,7 +355,8 @@ export class GroupOperator {
     return { settled: outcome.settled, waiting: left };
   }
 
-  #propose(operation: Operation, before: Row, outcome: Outcome): Promise<void> {
+  /** `onAccepted` runs before the leader's memory gets the new row. */
+  #propose(operation: Operation, before: Row, outcome: Outcome, onAccepted?: () => void): Promise<void> {
     const { dispatcher, key, action } = operation;
     const { applied, progress } = dispatcher;
     const { id: subscription, generation } = applied;
@@ -293,7 +366,8 @@ export class GroupOperator {
       throw new RefusalError('OVERLOADED', "the group's last steps are not stored yet; try again");
     const { floor, done, lost } = progress.totalsTold;
     // After the other resolutions, the group counts its removed messages when it reads on.
-    const removed = action.type === 'discard' ? Math.min(outcome.settled, removedOf(operation, before)) : 0;
+    const isBulk = action.type === 'discard' || action.type === 'cancel';
+    const removed = isBulk ? Math.min(outcome.settled, removedOf(operation, before)) : 0;
     const totals = { floor, done: done + outcome.settled - outcome.reopened, lost: lost + removed };
     const rows = new SubscriptionRows();
     rows.setRow(rows.add(key), outcome.row);
@@ -320,15 +394,27 @@ export class GroupOperator {
     });
     // Raft accepted the command. Update the leader's memory now, because later commands follow this
     // one in the log.
+    onAccepted?.();
     if (!keepsReason && reason === '') progress.rows.details.delete(key);
     else if (!keepsReason) progress.rows.details.set(key, { reason, time });
     const kept = leaseKeptByRetry(operation, before);
     if (kept !== null) kept.precedesRetry = kept.group.inFlightMessages > 0;
-    const restarts = type === 'rewind' || (isResolution(action) && kept === null);
+    const restarts = type === 'rewind' || (passesHead(action) && kept === null);
     dispatcher.takeRow(key, outcome.row, { restarts, replacement, totals });
     this.#proposed.add(operation);
     return whenApplied.finally(() => this.#proposed.delete(operation));
   }
+}
+
+/** The key of a stay; UNGROUPED_KEY: the partition has forgotten the stay. */
+function stayKey(
+  { applied, state }: SubscriptionDispatcher,
+  generation: number,
+  { group, routeEpoch }: GroupRoute,
+): GroupKey {
+  if (applied.generation !== generation)
+    throw new RefusalError('SUBSCRIPTION_NOT_READY', 'the subscription is being reset; try again');
+  return keyOfGroup(groupAt(state, Buffer.from(group, 'utf8'), routeEpoch));
 }
 
 /** A retry lets a running attempt end first, so that two never run side by side. */
@@ -342,7 +428,7 @@ function reasonAfter({ action, dispatcher, key }: Operation, before: Row, after:
   // If a group with a failed head is paused, only the list of actions has the reason of the pause.
   if ((after.flags & FLAGS_FAILED) !== 0 || after.failures > 0) return undefined;
   if (action.type === 'pause') return action.why;
-  if (isResolution(action) && (before.flags & (FLAG_PAUSED | FLAGS_FAILED)) === FLAG_PAUSED)
+  if (passesHead(action) && (before.flags & (FLAG_PAUSED | FLAGS_FAILED)) === FLAG_PAUSED)
     return pauseReasonOf(dispatcher.applied, key);
   return ['correct-state', 'discard-sends', 'cancel-timer'].includes(action.type) ? undefined : '';
 }

@@ -48,7 +48,7 @@ export interface Operation {
   readonly dispatcher: SubscriptionDispatcher;
   readonly key: GroupKey;
   readonly action: GroupAction;
-  /** The message that a rewind goes back to. */
+  /** The message that a rewind goes back to, or the last one of a cancel if that is stored. */
   readonly target: Head | null;
   /** Only for `correct-state`. */
   readonly correction: StateCorrection | null;
@@ -70,6 +70,9 @@ export function isResolution(action: GroupAction): action is ResolvingAction {
   return ['retry', 'skip', 'replace', 'discard'].includes(action.type);
 }
 
+/** True for an action that ends the wait of a group's head. */
+export const passesHead = (action: GroupAction): boolean => isResolution(action) || action.type === 'cancel';
+
 export const namesHead = (action: GroupAction): boolean => 'headSequence' in action || Boolean(action.etag);
 
 /** True if everything was read that the action needs at the group's current position. */
@@ -77,6 +80,9 @@ export function isSeen(operation: Operation, before: Row): boolean {
   const { key, action, seen, ungrouped, target, correction } = operation;
   if (namesHead(action) && timerAhead(operation.dispatcher, key, before) === undefined) return false;
   if (correction !== null) return correction.stored !== null;
+  // Only a read shows how many of the messages retention has removed.
+  if (action.type === 'cancel' && before.next < operation.dispatcher.state.lowWatermark)
+    return seen?.from === before.next;
   if (isResolution(action)) {
     // The action is refused for that, without reading.
     if (whyNotResolvable(operation, action, before) !== null) return true;
@@ -110,11 +116,7 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
         const message = 'the group is parked; pause it, resolve it with a retry, rewind it, and resume it';
         throw new RefusalError('GROUP_PARKED', message);
       }
-      if ((before.flags & FLAG_DEAD_LETTERING) !== 0) {
-        // The letter in progress would settle the wrong message: the new head.
-        const message = "the group's head is on its way to the dead-letter topic; try again";
-        throw new RefusalError('OVERLOADED', message);
-      }
+      requireNoLetter(before);
       const flags = (before.flags & FLAG_PAUSED) | FLAG_BEHIND | FLAG_REWOUND;
       const settled = action.sequence - 1;
       const row = { ...before, failures: 0, delay: 0, flags, settled, next: target.offset };
@@ -131,6 +133,9 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       return readsAgain;
     case 'cancel-timer':
       return readsAgain;
+    case 'cancel':
+      requireNoLetter(before);
+      return cancelled(operation, action.upTo, before);
     case 'retry':
     case 'skip':
     case 'replace':
@@ -155,6 +160,25 @@ export function outcomeOf(operation: Operation, before: Row): Outcome {
       // The action comes from another node as JSON.
       throw new RefusalError('INVALID_REQUEST', "the partition's leader does not know this action");
   }
+}
+
+/** The letter in progress would settle the wrong message: the new head. */
+function requireNoLetter({ flags }: Row): void {
+  if ((flags & FLAG_DEAD_LETTERING) === 0) return;
+  throw new RefusalError('OVERLOADED', "the group's head is on its way to the dead-letter topic; try again");
+}
+
+/** Settles the messages up to `upTo`, whatever the head waits for. A pause stays. */
+function cancelled(operation: Operation, upTo: number, before: Row): Outcome {
+  const { dispatcher, key, target } = operation;
+  const { lowWatermark } = dispatcher.state;
+  const flags = (before.flags & ~(FLAG_PARKED | FLAGS_OF_HEAD)) | FLAG_BEHIND;
+  const row = { ...before, failures: 0, delay: 0, streak: undefined, flags };
+  if (upTo === dispatcher.state.lastSequenceOf(key)) return discarded(operation, row);
+  // The offset of a removed message is not known. The group counts later losses when it reads on.
+  const next =
+    target === null ? Math.min(lowWatermark, dispatcher.state.lastOffsetOf(key)) : target.offset + 1;
+  return { row: { ...row, settled: upTo, next }, settled: upTo - before.settled, reopened: 0 };
 }
 
 /** True for a stay that the group has left without a message. Later stays might not know it. */
@@ -322,7 +346,7 @@ export function discarded({ dispatcher, key, ungrouped }: Operation, row: Row): 
 
 /** How many unsettled messages of a resolved group retention has removed. */
 export function removedOf({ key, action, seen }: Operation, before: Row): number {
-  if (key === UNGROUPED_KEY || seen === null || !isResolution(action)) return 0;
+  if (key === UNGROUPED_KEY || seen?.from !== before.next || !passesHead(action)) return 0;
   return (seen.head?.sequence ?? seen.last + 1) - 1 - before.settled;
 }
 

@@ -7,8 +7,8 @@ import { timersBefore, timersUnknown } from './timer-ahead.ts';
 const UNCHECKED_NAMES_MAX = 1_024;
 
 /**
- * Finds the timers that producers have cancelled or replaced with the messages of a skip or a
- * discard. No handler gets these messages, so the action must end those timers itself.
+ * Finds the timers that producers have cancelled or replaced with the messages of a skip, a
+ * discard or a cancel. No handler gets these messages, so the action must end those timers itself.
  */
 export class PassedCancels {
   /** The offset at which the read began, and the names that it has found. */
@@ -19,23 +19,24 @@ export class PassedCancels {
     const { earlier, state, timers } = dispatcher;
     if (timers === null || key === UNGROUPED_KEY) return false;
     const skipsMessage = type === 'skip' && (before.flags & FLAG_TIMER_AHEAD) === 0;
-    if (!skipsMessage && type !== 'discard') return false;
+    if (!skipsMessage && type !== 'discard' && type !== 'cancel') return false;
     if (this.#found?.from === before.next || before.settled >= state.lastSequenceOf(key)) return false;
     if (timers.list.of(key)?.length === 0) return false;
     // Without either of these, the action is refused anyway.
     const hasSeenHead = seen?.from === before.next;
     const isLaterStay = type === 'discard' && earlier.holdsBack(key);
-    return hasSeenHead || isLaterStay;
+    return hasSeenHead || isLaterStay || type === 'cancel';
   }
 
   /** Rejects like LogReader.timerEvents, and with NOT_READY if it needs timers that are unknown. */
-  async read({ dispatcher, key, action, seen }: Operation, before: Row): Promise<void> {
+  async read({ dispatcher, key, action, seen, target }: Operation, before: Row): Promise<void> {
     const from = before.next;
     const { log, state, timers } = dispatcher;
     if (timers?.list.isRemote(key)) await timers.list.fetch(key);
     const known = timers?.list.of(key);
     const knownNames = known && new Set(known.map(({ name }) => name));
-    const to = action.type === 'discard' ? state.nextOffset : (seen?.head?.offset ?? from) + 1;
+    const last = action.type === 'cancel' ? (target?.offset ?? from - 1) : (seen?.head?.offset ?? from);
+    const to = action.type === 'discard' ? state.nextOffset : last + 1;
     const names = new Set<string>();
     await log.timerEvents(key, from, to, ({ type, name }) => {
       if (type === 'changed' && (knownNames?.has(name) ?? true)) names.add(name);

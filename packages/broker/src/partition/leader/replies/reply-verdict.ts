@@ -1,13 +1,14 @@
 /** Says why a stored message has no reply. It reads nothing, and wakes no group. */
 import type { CallAnswer } from '@seriatim/protocol';
-import { type MessagePlace, noReply, type StepOutcome, unreplied } from '../../../contracts/replies.ts';
+import { cancelledAnswer, type MessagePlace, noReply, unreplied } from '../../../contracts/replies.ts';
 import { type GroupKey, NO_KEY } from '../../state/group-key.ts';
 import { firstUnsettled } from '../../state/subscription-progress.ts';
 import { NO_ROW } from '../../state/subscription-rows.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
 import { nextOf } from '../operator/group-explanation.ts';
 import { blockageOf, stateOf } from '../operator/group-standing.ts';
-import { outcomeByActions } from './step-outcome.ts';
+import type { TracedOutcome } from './settlement-trace.ts';
+import { mayHaveGoneBack, outcomeByActions } from './step-outcome.ts';
 
 const STORED = 'The message will still be handled.';
 const PASSED =
@@ -18,7 +19,7 @@ const OR_EXPIRED = ", or its reply has expired after the topic's idWindow";
 export const UNSEARCHED: CallAnswer = noReply('unknown', 'the message is settled, and has no reply');
 
 /** A message without a reply. `key` is NO_KEY if retention removed it and its group is gone. */
-export interface Unanswered extends Pick<MessagePlace, 'group' | 'offset'> {
+export interface Unanswered extends MessagePlace {
   readonly key: GroupKey;
 }
 
@@ -31,14 +32,15 @@ export function verdictOf(dispatcher: SubscriptionDispatcher, message: Unanswere
   if (!ready || generation !== applied.generation) return null;
   if (key !== NO_KEY && state.deleted.covers(message))
     return noReply('unknown', 'the message was deleted with its group, and so was any reply');
+  const isSettled = offset < firstUnsettled(applied, key);
+  if (isSettled && applied.cancels.lastWith(key, message.routeEpoch, message.sequence) > 0)
+    return cancelledAnswer(mayHaveGoneBack(applied, message) ? 'unknown' : 'not-committed');
   if (offset < state.lowWatermark && !mayBeInHand(dispatcher, message))
     return noReply(
       'unknown',
       `retention has removed the message. It got no reply${orExpired(dispatcher, offset)}`,
     );
-  if (offset < firstUnsettled(applied, key)) {
-    return settled(dispatcher, offset, outcomeByActions(applied, message));
-  }
+  if (isSettled) return settled(dispatcher, offset, outcomeByActions(applied, message));
   const blockage = blockageOf(applied, key) || (paused ? 'the subscription is paused' : '');
   return blockage === '' ? null : blocked(blockage);
 }
@@ -47,8 +49,9 @@ export function verdictOf(dispatcher: SubscriptionDispatcher, message: Unanswere
 export function settled(
   dispatcher: SubscriptionDispatcher,
   offset: number,
-  outcome: StepOutcome,
+  outcome: TracedOutcome,
 ): CallAnswer {
+  if (outcome === 'cancelled') return cancelledAnswer('not-committed');
   if (outcome === 'unknown') return UNSEARCHED;
   return noReply(
     outcome,

@@ -242,9 +242,7 @@ export class ReplyWaits {
     }
     if (waiter.stay === null) return WRONG_RECEIPT;
     const dispatcher = subscriptions.dispatcher(subscription);
-    return dispatcher === undefined
-      ? null
-      : verdictOf(dispatcher, { key: waiter.stay.key, group: message.group, offset: message.offset });
+    return dispatcher === undefined ? null : verdictOf(dispatcher, { ...message, key: waiter.stay.key });
   }
 
   #timeOut({ waiters }: Asking): void {

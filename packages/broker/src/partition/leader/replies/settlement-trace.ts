@@ -17,6 +17,16 @@ import {
 import type { SubscriptionProgress } from '../../state/subscription-progress.ts';
 import { FLAG_DEAD_LETTERING, FLAG_TIMER_AHEAD } from '../../state/subscription-rows.ts';
 
+/** `cancelled`: no step was committed, because a cancel has settled the message. */
+export type TracedOutcome = StepOutcome | 'cancelled';
+
+const OUTCOMES = {
+  open: 'committed',
+  'dead-lettering': 'unknown',
+  passed: 'not-committed',
+  cancelled: 'cancelled',
+} as const;
+
 export interface SettlementTraceOptions extends MessagePlace {
   readonly key: GroupKey;
   readonly applied: Pick<SubscriptionProgress, 'generation' | 'id' | 'start'>;
@@ -30,8 +40,8 @@ export interface SettlementTraceOptions extends MessagePlace {
  */
 export class SettlementTrace {
   readonly #options: SettlementTraceOptions;
-  /** `passed`: it is settled without a step. */
-  #phase: 'open' | 'dead-lettering' | 'passed';
+  /** `passed` and `cancelled`: it is settled without a step. */
+  #phase: keyof typeof OUTCOMES;
 
   constructor(options: SettlementTraceOptions) {
     const { applied, offset } = options;
@@ -40,14 +50,12 @@ export class SettlementTrace {
   }
 
   /** Valid if the message is settled after the last entry that the trace has taken. */
-  get outcomeAtEnd(): StepOutcome {
-    return ({ open: 'committed', 'dead-lettering': 'unknown', passed: 'not-committed' } as const)[
-      this.#phase
-    ];
+  get outcomeAtEnd(): TracedOutcome {
+    return OUTCOMES[this.#phase];
   }
 
   /** Null: the outcome depends on later entries. */
-  take({ data, type }: Entry): StepOutcome | null {
+  take({ data, type }: Entry): TracedOutcome | null {
     const { generation, id } = this.#options.applied;
     if (type !== 'command') return null;
     switch (commandKind(data)) {
@@ -65,24 +73,24 @@ export class SettlementTrace {
     }
   }
 
-  #takeStanding(standing: Standing): StepOutcome | null {
+  #takeStanding(standing: Standing): TracedOutcome | null {
     const { applied, key, mayReopen, routeEpoch, sequence } = this.#options;
     const { action, head } = standing;
     const row = head.subscription === applied.id ? findRow(standing, key) : null;
     if (row === null) return null;
     // The sequences of two epochs can't be compared.
     if (row.routeEpoch !== routeEpoch) return 'unknown';
-    if (this.#phase === 'passed') {
-      const isRewind = action !== null && ACTION_NAMES[action.action] === 'rewind';
-      if (isRewind && row.settled < sequence) this.#phase = 'open';
+    const name = action && ACTION_NAMES[action.action];
+    if (this.#phase === 'passed' || this.#phase === 'cancelled') {
+      if (name === 'rewind' && row.settled < sequence) this.#phase = 'open';
       return null;
     }
     // An operator's row can also be the first one to show an earlier settlement.
     const settledByItself = action === null ? row.settled : action.headBefore - 1;
     if (this.#phase === 'open' && settledByItself >= sequence) return 'committed';
     if (row.settled >= sequence) {
-      this.#phase = 'passed';
-      return mayReopen ? null : 'not-committed';
+      this.#phase = name === 'cancel' && action && action.headBefore <= sequence ? 'cancelled' : 'passed';
+      return mayReopen ? null : this.outcomeAtEnd;
     }
     const hasLetter = (row.flags & (FLAG_DEAD_LETTERING | FLAG_TIMER_AHEAD)) === FLAG_DEAD_LETTERING;
     this.#phase = hasLetter && row.settled + 1 === sequence ? 'dead-lettering' : 'open';

@@ -11,7 +11,7 @@ import {
 import { indexBefore } from '../history/watched-messages.ts';
 import type { LeaderContext } from '../term/leader-context.ts';
 import { Walk } from '../term/walk.ts';
-import { SettlementTrace } from './settlement-trace.ts';
+import { SettlementTrace, type TracedOutcome } from './settlement-trace.ts';
 
 /** A trace gives up after this much of the log. */
 export const TRACE_BYTES_MAX: number = 8 * 1024 * 1024;
@@ -37,6 +37,7 @@ export function outcomeByActions(
   message: Pick<SettledMessage, 'group' | 'key' | 'offset'>,
 ): StepOutcome {
   if (message.offset < applied.start) return mayHaveGoneBack(applied, message) ? 'unknown' : 'not-committed';
+  if (message.offset < applied.cancels.forgottenBelow) return 'unknown';
   const mayBePassed = hasLostActions(applied) || actionsOn(applied, message, PASSING).length > 0;
   return mayBePassed ? 'unknown' : 'committed';
 }
@@ -46,14 +47,14 @@ export async function outcomeByLog(
   options: StepOutcomeOptions,
   applied: SubscriptionProgress,
   message: SettledMessage,
-): Promise<StepOutcome> {
+): Promise<TracedOutcome> {
   const { log, state } = options;
   const end = state.appliedIndex;
   const mayReopen = mayHaveGoneBack(applied, message);
   const action = actionsOn(applied, message, PASSING).findLast(
     ({ sequence }) => sequence <= message.sequence,
   );
-  const traceFrom = (index: number): Promise<StepOutcome> =>
+  const traceFrom = (index: number): Promise<TracedOutcome> =>
     follow(options, new SettlementTrace({ ...message, applied, mayReopen }), index, end);
   const [entry] = (await log.read(message.offset, ONE_ENTRY)).entries;
   if (entry === undefined) return 'unknown';
@@ -69,7 +70,7 @@ async function follow(
   trace: SettlementTrace,
   first: number,
   last: number,
-): Promise<StepOutcome> {
+): Promise<TracedOutcome> {
   const slices = new Walk(options);
   for (let [index, bytes] = [first, 0]; index <= last && bytes < TRACE_BYTES_MAX; ) {
     const entries = await options.source.entries(index, BATCH_BYTES);
@@ -91,7 +92,7 @@ type Group = Pick<SettledMessage, 'group' | 'key'>;
 const hasLostActions = ({ actions }: SubscriptionProgress): boolean => actions.length >= ACTIONS_KEPT;
 
 /** False if the subscription has settled each message of the group at most once. */
-const mayHaveGoneBack = (applied: SubscriptionProgress, group: Group): boolean =>
+export const mayHaveGoneBack = (applied: SubscriptionProgress, group: Group): boolean =>
   applied.generation > 1 || hasLostActions(applied) || actionsOn(applied, group, ['rewind']).length > 0;
 
 const actionsOn = (

@@ -202,14 +202,17 @@ public enum ErrorCode {
   BACKLOG_FULL(true),
   /** The change has a consequence that the request has not accepted. The message says which. */
   CONFIRMATION_NEEDED(false),
+  /**
+   * The message was cancelled for this subscription, so no step of it is stored. Clients also give
+   * this code when the caller itself ends a call.
+   */
+  CANCELLED(false),
   /** The client has refused an argument or a setting. */
   INVALID_ARGUMENT(false),
   /** The producer's buffer is full, or too many calls wait for replies. */
   BUFFER_FULL(true),
   /** An earlier send of the group has failed, so this one was not sent. */
   EARLIER_FAILED(true),
-  /** The thread was interrupted. */
-  CANCELLED(false),
   /** The client, the producer or the worker is closed. */
   CLOSED(false),
   /** A code of a later release. {@link SeriatimException#code} has its text. */

@@ -819,6 +819,39 @@ public abstract class AdminCalls {
   }
 
   /**
+   * Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+   * without a failure or a dead letter. The subscription never starts them again, and stores no
+   * step of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A
+   * parked group continues, and a pause stays. With {@code upTo}, a repeat is harmless. NOT_FOUND:
+   * UNKNOWN_GROUP (only with {@code upTo}). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's
+   * last message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+   * feature level 10).
+   */
+  public CancelMessagesResult cancelMessages(String topic, String subscription, String group) {
+    var options = new CancelMessagesOptions();
+    return cancelMessages(topic, subscription, group, options);
+  }
+
+  /**
+   * Cancels a group's messages up to a sequence, in this subscription only. They count as settled,
+   * without a failure or a dead letter. The subscription never starts them again, and stores no
+   * step of theirs. A handler that has one loses its lease, and waiting calls get CANCELLED. A
+   * parked group continues, and a pause stays. With {@code upTo}, a repeat is harmless. NOT_FOUND:
+   * UNKNOWN_GROUP (only with {@code upTo}). OUT_OF_RANGE: SEQUENCE_OUT_OF_RANGE (after the group's
+   * last message). INVALID_ARGUMENT: INVALID_GROUP, INVALID_REQUEST. UNIMPLEMENTED: UNSUPPORTED (at
+   * feature level 10).
+   */
+  public CancelMessagesResult cancelMessages(
+      String topic, String subscription, String group, CancelMessagesOptions options) {
+    var request = options.toWire();
+    request.setTopic(WireValues.name(topic));
+    request.setName(WireValues.name(subscription));
+    request.setGroup(WireValues.text(group));
+    var method = SubscriptionsGrpc.getCancelMessagesMethod();
+    return new CancelMessagesResult(transport.call(method, request.build(), false));
+  }
+
+  /**
    * Drops the stuck sends of a blocked group for good, and records that as an action. NOT_FOUND:
    * UNKNOWN_GROUP. FAILED_PRECONDITION: GROUP_NOT_PARKED (it has no stuck send).
    */
