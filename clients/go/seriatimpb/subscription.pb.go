@@ -669,7 +669,11 @@ type ConsumeRequest struct {
 	// is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
 	// retry would get this number or a higher one. 0: no limit. Each request states it anew. It
 	// counts only for a subscription with `retry_for_ms`.
-	RetriesBelow  uint64 `protobuf:"varint,21,opt,name=retries_below,json=retriesBelow,proto3" json:"retries_below,omitempty"`
+	RetriesBelow uint64 `protobuf:"varint,21,opt,name=retries_below,json=retriesBelow,proto3" json:"retries_below,omitempty"`
+	// The consumer has begun to close. From now on, neither the end of this stream nor an expired
+	// lease makes a suspect or counts a crash. Send it at once on each stream, and with the `open` of
+	// each later one. A node of 0.2.0 ignores it.
+	Closing       bool `protobuf:"varint,22,opt,name=closing,proto3" json:"closing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -849,6 +853,13 @@ func (x *ConsumeRequest) GetRetriesBelow() uint64 {
 		return x.RetriesBelow
 	}
 	return 0
+}
+
+func (x *ConsumeRequest) GetClosing() bool {
+	if x != nil {
+		return x.Closing
+	}
+	return false
 }
 
 // Opens a stream. The `resume_*` arrays are parallel: they name the leases that this consumer wants
@@ -6661,7 +6672,7 @@ var File_seriatim_v1_subscription_proto protoreflect.FileDescriptor
 
 const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\n" +
-	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x18seriatim/v1/broker.proto\x1a\x19seriatim/v1/message.proto\"\xf8\x06\n" +
+	"\x1eseriatim/v1/subscription.proto\x12\vseriatim.v1\x1a\x18seriatim/v1/broker.proto\x1a\x19seriatim/v1/message.proto\"\x92\a\n" +
 	"\x0eConsumeRequest\x12,\n" +
 	"\x04open\x18\x01 \x01(\v2\x18.seriatim.v1.ConsumeOpenR\x04open\x12'\n" +
 	"\x0fcredit_messages\x18\x02 \x01(\rR\x0ecreditMessages\x12!\n" +
@@ -6685,7 +6696,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04ping\x18\x12 \x01(\bR\x04ping\x12'\n" +
 	"\x05steps\x18\x13 \x03(\v2\x11.seriatim.v1.StepR\x05steps\x12%\n" +
 	"\x0erecalls_obeyed\x18\x14 \x01(\rR\rrecallsObeyed\x12#\n" +
-	"\rretries_below\x18\x15 \x01(\x04R\fretriesBelow\"\x97\x06\n" +
+	"\rretries_below\x18\x15 \x01(\x04R\fretriesBelow\x12\x18\n" +
+	"\aclosing\x18\x16 \x01(\bR\aclosing\"\x97\x06\n" +
 	"\vConsumeOpen\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\"\n" +
 	"\fsubscription\x18\x02 \x01(\tR\fsubscription\x12\x1a\n" +

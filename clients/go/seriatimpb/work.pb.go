@@ -105,6 +105,7 @@ type WorkRequest struct {
 	Results []*TaskResult `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
 	// The worker wants to stop. The node sends no more tasks, but some might be on their way. When
 	// all tasks have results and these are durable, the node ends the stream with the status OK.
+	// Send it before you wait for your handlers: from then on, the worker's end blames no message.
 	Stop bool `protobuf:"varint,3,opt,name=stop,proto3" json:"stop,omitempty"`
 	// After a status. Send it when the number changes.
 	Slots *WorkSlots `protobuf:"bytes,4,opt,name=slots,proto3" json:"slots,omitempty"`

@@ -126,6 +126,7 @@ const OPTIONAL = new Set([
   'Effects.replies',
   'ConsumeRequest.recallsObeyed',
   'ConsumeRequest.retriesBelow',
+  'ConsumeRequest.closing',
   'ConsumeEvent.limitsRetries',
   'ConsumeResponse.togetherRuns',
   'ConsumeOpen.streamNumber',

@@ -28,6 +28,7 @@ const NOTHING: ConsumeRequest = {
   ping: false,
   recallsObeyed: 0,
   retriesBelow: 0,
+  closing: false,
   steps: [],
   settleGroupMessages: [],
 };
@@ -103,6 +104,7 @@ const anyRequest: fc.Arbitrary<ConsumeRequest> = fc
     ping: !announces,
     recallsObeyed: Number(announces),
     retriesBelow: bytes,
+    closing: announces,
     steps: rows
       .filter(({ kind }) => leave && kind === 0)
       .map(({ sequence, partition, reason }) => ({

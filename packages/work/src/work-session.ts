@@ -132,7 +132,10 @@ export class WorkSession {
     this.#end(null);
   }
 
-  /** Sends no more tasks, and ends the stream with `status` when all results are durable. */
+  /**
+   * Sends no more tasks, and ends the stream with `status` when all results are durable. The consumer
+   * tells the leaders at once that it closes, so no other end of the stream blames a message.
+   */
   drain(status: RefusalError | null): void {
     if (this.#state === 'new') this.#end(status);
     if (this.#state !== 'open') return;
@@ -308,11 +311,11 @@ export class WorkSession {
   }
 
   /**
-   * If tasks are open, the consumer does not leave: the leaders suspect what it still holds. So it
-   * first gives back all messages that the worker has not seen.
+   * If tasks are open, the consumer does not leave: the leaders suspect what it still holds,
+   * unless it was closing. So it first gives back all messages that the worker has not seen.
    */
-  async #close({ cluster, consumer }: Accepted): Promise<void> {
-    consumer.stop();
+  async #close({ cluster, consumer, embedded }: Accepted): Promise<void> {
+    embedded.giveBackWaiting();
     this.#tasks.withdraw();
     this.#tasks.forgetLost();
     const hasCrashed = this.#tasks.owed > 0;

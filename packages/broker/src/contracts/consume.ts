@@ -151,6 +151,8 @@ export interface ConsumerSink {
   readonly busyMilliseconds?: number;
   /** False while the stream's write buffer is full. The partition treats that as no credit. */
   readonly writable: boolean;
+  /** True once the consumer has said that it closes. Its end then blames no message. */
+  readonly isClosing?: boolean;
   /** Sends a delivery and subtracts its messages and bytes from the credit. */
   deliver(delivery: Delivery): void;
   /**
@@ -214,8 +216,9 @@ export interface Attachment {
 }
 
 /**
- * How a stream ends. If the consumer does not come back after `broken`, its messages are suspects.
- * `interrupted`: a node that stops has ended the stream, so no message is to blame.
+ * How a stream ends. If the consumer does not come back after `broken`, its messages are suspects,
+ * unless it was closing. `interrupted`: a node that stops has ended the stream, so no message is to
+ * blame.
  */
 export type Departure = 'clean' | 'broken' | 'interrupted';
 

@@ -4,6 +4,9 @@ import type { RefusalError } from '@seriatim/protocol';
 import type { ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
 import type { StreamOpenings } from './stream-openings.ts';
 
+/** How long a cancelled stream gets to deliver its last requests. */
+const DELIVERY_MILLISECONDS = 1_000;
+
 export interface GrpcConsumeCallOptions {
   readonly listener: ConsumeListener;
   /** Resolves when the connection is ready; rejects with a RefusalError if it fails. */
@@ -53,11 +56,16 @@ export class GrpcConsumeCall implements ConsumeCall {
     else this.#stream.write(request);
   }
 
-  cancel(): void {
+  cancel(deliversRequests = false): void {
+    const stream = this.#stream;
     this.#over = true;
     this.#opened();
     this.#waiting = [];
-    this.#stream?.cancel();
+    if (deliversRequests && stream !== null) {
+      // A reset overtakes requests. The end of this side follows them, and the node answers it.
+      stream.end();
+      setTimeout(() => stream.cancel(), DELIVERY_MILLISECONDS).unref();
+    } else stream?.cancel();
     this.#onEnd();
   }
 

@@ -113,6 +113,7 @@ export class ConsumerStreams implements StreamOwner {
   /** Rises with each stream, so that a node can refuse one that its replacement overtook. */
   #streamNumber = 0;
   #started = false;
+  #isClosing = false;
   #closed = false;
   #onLeft: (() => void) | null = null;
 
@@ -159,6 +160,12 @@ export class ConsumerStreams implements StreamOwner {
   /** Sends all collected settlements. */
   flush(): void {
     for (const { stream } of this.#nodes) stream?.flush();
+  }
+
+  /** Tells each node that the consumer closes: now, and with each later stream. */
+  announceClose(): void {
+    this.#isClosing = true;
+    for (const { stream } of this.#nodes) stream?.announceClose();
   }
 
   /**
@@ -434,7 +441,7 @@ export class ConsumerStreams implements StreamOwner {
     };
     const unlisted = this.#expectedElsewhere(node.id).filter((one) => !known.has(one));
     const open = openOf(this.#identity, node.id, ++this.#streamNumber, named, unlisted);
-    node.stream = new NodeStream(options, open);
+    node.stream = new NodeStream(options, open, this.#isClosing);
     for (const lease of named) lease.named = node.stream;
   }
 

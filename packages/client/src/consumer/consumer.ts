@@ -29,6 +29,7 @@ import {
 } from './consumer-events.ts';
 import type { ConsumerStreamsListener } from './consumer-streams.ts';
 import { ConsumerStreams } from './consumer-streams.ts';
+import { CrashWatch } from './crash-watch.ts';
 import type { Delivery } from './delivery.ts';
 import { Demand } from './demand.ts';
 import { EventReporter } from './event-reporter.ts';
@@ -55,6 +56,7 @@ interface Parts {
   readonly reporter: EventReporter;
   readonly suspects: SuspectGate;
   readonly deliveries: () => AsyncIterableIterator<ConsumedMessage[], undefined>;
+  readonly giveBackWaiting: () => void;
 }
 
 const parts = new WeakMap<Consumer, Parts>();
@@ -77,6 +79,8 @@ export interface Embedded {
   setSlots(slots: number): void;
   /** From now on, a task of a fast group can have the messages for several calls. */
   giveAhead(): void;
+  /** As `Consumer.stop`, for a worker that has crashed: the leaders may blame its open tasks. */
+  giveBackWaiting(): void;
 }
 
 /**
@@ -88,7 +92,7 @@ export function embed(
   sessionPrefix: string,
   onStepBytes?: Intake['onStepBytes'],
 ): Embedded {
-  const { config, intake, reporter, identity } = parts.get(consumer) as Parts;
+  const { config, intake, reporter, identity, giveBackWaiting } = parts.get(consumer) as Parts;
   config.hurriesEmits = true;
   identity.session = sessionPrefix + identity.session;
   reporter.isQuiet = true;
@@ -108,6 +112,7 @@ export function embed(
     giveAhead() {
       intake.givesAhead = true;
     },
+    giveBackWaiting,
   };
 }
 
@@ -141,6 +146,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly #cluster: ClusterConnection;
   readonly #reporter: EventReporter;
   readonly #leases = new LeaseRegistry();
+  readonly #crashes = new CrashWatch(this.#leases);
   readonly #intake: Intake;
   readonly #suspects: SuspectGate;
   readonly #streams: ConsumerStreams;
@@ -148,6 +154,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   readonly #pulse: Pulse;
   readonly #hasSteps: boolean;
   #taking = false;
+  #unwatchCluster: (() => void) | null = null;
   #watch: HandlerWatch | null = null;
   #pool: HandlerPool | BatchPool | null = null;
   #closing: Promise<void> | null = null;
@@ -197,6 +204,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       suspects: this.#suspects,
       identity,
       deliveries: () => new DeliveryIterator(...this.#beginLoop()),
+      giveBackWaiting: () => this.#giveBackWaiting(),
     });
     this.#streams = new ConsumerStreams(cluster, config, identity, this.#leases, demand, this.#listener());
     this.#keeper = new LeaseKeeper(config, this.#leases, this.#intake);
@@ -347,20 +355,23 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    * Takes no more messages, and gives back all groups that wait: other consumers get them at once.
    * A loop ends after its current message, which can still be settled. Call {@link close}
    * afterwards.
+   *
+   * From now on, the end of this process counts against no message, even if it is killed. That does
+   * not hold if a message of the consumer was being handled at an uncaught exception, and still is.
    */
   stop(): void {
-    this.#intake.close();
-    this.#suspects.stop();
-    for (const lease of this.#leases.all()) lease.release();
+    this.#announceClose();
+    this.#giveBackWaiting();
   }
 
   /**
    * Leaves the subscription. It stops as {@link stop} does, waits for running handlers, and waits
    * for the broker's answers as {@link flush} does. Each group is free as soon as its handler ends.
    *
-   * After the time limit it stops waiting, and the groups that are left are free 2 s later. The
-   * default is `close` of {@link run}, or 10 s; Infinity: no limit. It does not wait
-   * for the last message of a loop, so end the loop first, with {@link stop}.
+   * After the time limit it stops waiting, and the signals of the handlers abort. Their messages
+   * come again 2 s later, as the same attempt. The default is `close` of {@link run}, or 10 s;
+   * Infinity: no limit. It does not wait for the last message of a loop, so end the loop first,
+   * with {@link stop}.
    *
    * May be called again. Rejects with INVALID_ARGUMENT if the limit is not a number from 0 on.
    */
@@ -387,6 +398,16 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   /** `await using`: as {@link close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
+  }
+
+  #announceClose(): void {
+    if (!this.#crashes.isCrashing) this.#streams.announceClose();
+  }
+
+  #giveBackWaiting(): void {
+    this.#intake.close();
+    this.#suspects.stop();
+    for (const lease of this.#leases.all()) lease.release();
   }
 
   async #close(timeoutMilliseconds: number): Promise<void> {
@@ -426,6 +447,10 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
       );
     }
     this.#taking = true;
+    this.#unwatchCluster ??= this.#cluster.onClose(() => {
+      // A loop that has ended without `stop` may have thrown because of its last message.
+      if (this.#taking) this.#announceClose();
+    });
     this.#intake.touch();
     this.#pulse.start({
       beat: (now) => this.#beat(now),
@@ -444,6 +469,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
 
   #beat(now: number): void {
     this.#keeper.look(now, 0);
+    this.#crashes.look();
     this.#suspects.look();
     // What a handler waits for may have arrived during a stall.
     if (!this.#pulse.stalled) this.#watch?.look(now);
@@ -457,6 +483,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     this.#intake.close();
     this.#suspects.stop();
     this.#pulse.stop();
+    this.#unwatchCluster?.();
     this.#streams.cancel();
     for (const lease of [...this.#leases.all(), ...this.#leases.failing]) {
       if (lease.ackTo > lease.ackedTo) this.#lost(lease, 'LEASE_LOST');

@@ -7,6 +7,7 @@ import {
   CONSUME_EVENT_KIND_RECALLED,
   type ConsumeEvent,
   type ConsumeOpen,
+  type ConsumeRequest,
   countRetries,
   type DecodedConsumeResponse,
   decodeConsumeResponse,
@@ -95,6 +96,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   readonly #hasSteps: boolean;
   #over = false;
   #leaving = false;
+  #isClosing: boolean;
   /** Set by {@link awaitAnswers}. */
   #wait: AnswerWait | null = null;
   /** The events RECALLED that the next request confirms. */
@@ -110,7 +112,8 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   /** On a slow link, the answer to a ping waits behind messages for up to the lease time. */
   #pingMilliseconds = USUAL_LEASE_MILLISECONDS;
 
-  constructor(options: NodeStreamOptions, open: ConsumeOpen) {
+  constructor(options: NodeStreamOptions, open: ConsumeOpen, isClosing: boolean) {
+    this.#isClosing = isClosing;
     this.address = options.address;
     this.#options = options;
     this.#hasSteps = open.steps;
@@ -187,6 +190,13 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     return now - this.#pingedAt < this.#pingMilliseconds;
   }
 
+  /** Tells the node at once that the consumer closes, even while settlements must wait. */
+  announceClose(): void {
+    if (this.#over || this.#leaving || this.#isClosing) return;
+    this.#isClosing = true;
+    this.#call.send(encodeConsumeRequest(this.#restated()));
+  }
+
   /** Sends the last settlements and leaves. The broker then ends the stream. */
   leave(): void {
     this.#wait?.cancel();
@@ -201,7 +211,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
   /** Ends the stream at once. Its owner is not called again. */
   cancel(): void {
     this.#stop();
-    this.#call.cancel();
+    this.#call.cancel(this.#isClosing);
   }
 
   response(bytes: Buffer): void {
@@ -430,26 +440,34 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     const recallsObeyed = this.#recallsObeyed;
     if (open === null && settle.settleKinds.length + recallsObeyed === 0 && !isDue && !ping) return false;
     this.#recallsObeyed = 0;
-    const { reservedMessages, seeksQuiet, groupMessages, taskMessages, retriesBelow } = account;
     this.#call.send(
       encodeConsumeRequest({
         open,
         creditMessages: Math.max(0, credit.messages),
         withdrawMessages: Math.max(0, -credit.messages),
         creditBytes: credit.bytes,
-        reservedMessages,
-        seeksQuiet,
-        groupMessages,
-        taskMessages,
+        ...this.#restated(),
         ...settle,
-        settleGroupMessages: groupMessages === 0 ? [] : settle.settleGroupMessages,
+        settleGroupMessages: account.groupMessages === 0 ? [] : settle.settleGroupMessages,
         leave: false,
         ping,
         recallsObeyed,
-        retriesBelow,
       }),
     );
     return true;
+  }
+
+  /** The fields that each request states anew. */
+  #restated(): Partial<ConsumeRequest> {
+    const { reservedMessages, seeksQuiet, groupMessages, taskMessages, retriesBelow } = this.#options.account;
+    return {
+      reservedMessages,
+      seeksQuiet,
+      groupMessages,
+      taskMessages,
+      retriesBelow,
+      closing: this.#isClosing,
+    };
   }
 
   #stop(): void {

@@ -61,8 +61,11 @@ export interface ConsumeCall {
    * `isLast` also closes the client's side of the stream.
    */
   send(request: Buffer, isLast?: boolean): void;
-  /** Ends the stream at once. The listener is not called again. */
-  cancel(): void;
+  /**
+   * Ends the stream at once. The listener is not called again. The last requests can get lost,
+   * except with `deliversRequests`.
+   */
+  cancel(deliversRequests?: boolean): void;
 }
 
 /**

@@ -780,11 +780,11 @@ export interface WorkersService extends ServiceDefinition {
    * NOT_READY. RESOURCE_EXHAUSTED: TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps
    * after DEADLINE (the worker was silent) and NOT_COMMITTED (a result may be lost during a stop).
    *
-   * If a stream ends while tasks have no result, the worker counts as crashed. The first message of
-   * each such task comes again, alone and with a higher attempt. So the poison policy applies in
-   * the end to a message that kills its workers. A node that stops in order sends no more tasks,
-   * waits for the results (up to 4 s by default), and counts no failure. A worker also counts as
-   * crashed if the node can't write to it for the lease time.
+   * If a stream ends while tasks have no result, and the worker has not sent `stop`, the worker
+   * counts as crashed. The first message of each such task comes again, alone and with a higher
+   * attempt. So the poison policy applies in the end to a message that kills its workers. The node
+   * also ends the stream if it can't write to the worker for the lease time. A node that stops in
+   * order sends no more tasks, waits for the results (up to 4 s by default), and counts no failure.
    *
    * A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
    * now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first
@@ -2588,6 +2588,12 @@ export interface ConsumeRequest {
    * counts only for a subscription with `retry_for_ms`.
    */
   readonly retriesBelow?: number;
+  /**
+   * The consumer has begun to close. From now on, neither the end of this stream nor an expired
+   * lease makes a suspect or counts a crash. Send it at once on each stream, and with the `open` of
+   * each later one. A node of 0.2.0 ignores it.
+   */
+  readonly closing?: boolean;
 }
 
 /**
@@ -4456,7 +4462,8 @@ export interface WorkRequest {
   readonly results: readonly TaskResult[];
   /**
    * The worker wants to stop. The node sends no more tasks, but some might be on their way. When
-   * all tasks have results and these are durable, the node ends the stream with the status OK.
+   * all tasks have results and these are durable, the node ends the stream with the status OK. Send
+   * it before you wait for your handlers: from then on, the worker's end blames no message.
    */
   readonly stop: boolean;
   /** After a status. Send it when the number changes. */

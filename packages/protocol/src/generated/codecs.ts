@@ -548,6 +548,7 @@ export function writeConsumeRequest(writer: WireWriter, from: Fields<ConsumeRequ
   if (from.steps?.length) for (const one of from.steps) messageField(writer, 19, one, writeStep);
   writer.varintField(20, from.recallsObeyed ?? 0);
   writer.varintField(21, from.retriesBelow ?? 0);
+  writer.varintField(22, from.closing ? 1 : 0);
 }
 
 /** Reads ConsumeRequest. Throws a RangeError where the bytes are none. */
@@ -573,6 +574,7 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
   const steps: Step[] = [];
   let recallsObeyed: number = 0;
   let retriesBelow: number = 0;
+  let closing: boolean = false;
   while (!reader.done) {
     const tag = reader.varint();
     switch (tag) {
@@ -597,10 +599,11 @@ export function readConsumeRequest(reader: WireReader): ConsumeRequest {
       case 154: steps.push(readStep(innerReader(reader))); break;
       case 160: recallsObeyed = reader.varint(); break;
       case 168: retriesBelow = reader.varint(); break;
+      case 176: closing = reader.varint() !== 0; break;
       default: reader.skip(tag & 7);
     }
   }
-  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed, retriesBelow };
+  return { open, creditMessages, creditBytes, settleKinds, settlePartitions, settleTokenEpochs, settleTokenCounters, settleSequences, settleMilliseconds, settleReasons, leave, withdrawMessages, groupMessages, reservedMessages, settleGroupMessages, seeksQuiet, taskMessages, ping, steps, recallsObeyed, retriesBelow, closing };
 }
 
 /** Appends the fields of ConsumeOpen. */

@@ -417,6 +417,7 @@ class ConsumeRequest(google.protobuf.message.Message):
     STEPS_FIELD_NUMBER: builtins.int
     RECALLS_OBEYED_FIELD_NUMBER: builtins.int
     RETRIES_BELOW_FIELD_NUMBER: builtins.int
+    CLOSING_FIELD_NUMBER: builtins.int
     credit_messages: builtins.int
     """How many more messages the broker may send; 0: none. The unused credit is at most 1,000,000."""
     credit_bytes: builtins.int
@@ -464,6 +465,11 @@ class ConsumeRequest(google.protobuf.message.Message):
     is no suspect. Both sides number a stream's retries from 1, and the node leases no group whose
     retry would get this number or a higher one. 0: no limit. Each request states it anew. It
     counts only for a subscription with `retry_for_ms`.
+    """
+    closing: builtins.bool
+    """The consumer has begun to close. From now on, neither the end of this stream nor an expired
+    lease makes a suspect or counts a crash. Send it at once on each stream, and with the `open` of
+    each later one. A node of 0.2.0 ignores it.
     """
     @property
     def open(self) -> global___ConsumeOpen: ...
@@ -530,9 +536,10 @@ class ConsumeRequest(google.protobuf.message.Message):
         steps: collections.abc.Iterable[global___Step] | None = ...,
         recalls_obeyed: builtins.int = ...,
         retries_below: builtins.int = ...,
+        closing: builtins.bool = ...,
     ) -> None: ...
     def HasField(self, field_name: typing.Literal["open", b"open"]) -> builtins.bool: ...
-    def ClearField(self, field_name: typing.Literal["credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "retries_below", b"retries_below", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["closing", b"closing", "credit_bytes", b"credit_bytes", "credit_messages", b"credit_messages", "group_messages", b"group_messages", "leave", b"leave", "open", b"open", "ping", b"ping", "recalls_obeyed", b"recalls_obeyed", "reserved_messages", b"reserved_messages", "retries_below", b"retries_below", "seeks_quiet", b"seeks_quiet", "settle_group_messages", b"settle_group_messages", "settle_kinds", b"settle_kinds", "settle_milliseconds", b"settle_milliseconds", "settle_partitions", b"settle_partitions", "settle_reasons", b"settle_reasons", "settle_sequences", b"settle_sequences", "settle_token_counters", b"settle_token_counters", "settle_token_epochs", b"settle_token_epochs", "steps", b"steps", "task_messages", b"task_messages", "withdraw_messages", b"withdraw_messages"]) -> None: ...
 
 global___ConsumeRequest = ConsumeRequest
 

@@ -100,6 +100,7 @@ class WorkRequest(google.protobuf.message.Message):
     stop: builtins.bool
     """The worker wants to stop. The node sends no more tasks, but some might be on their way. When
     all tasks have results and these are durable, the node ends the stream with the status OK.
+    Send it before you wait for your handlers: from then on, the worker's end blames no message.
     """
     takes_ahead: builtins.bool
     """After a status. The worker lets the node put a group's next messages into a task, beyond

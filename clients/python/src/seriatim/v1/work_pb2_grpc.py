@@ -44,11 +44,11 @@ class WorkersServicer(object):
         NOT_READY. RESOURCE_EXHAUSTED: TOO_MANY_CONSUMERS, OVERLOADED, LIMIT_EXCEEDED. It also helps
         after DEADLINE (the worker was silent) and NOT_COMMITTED (a result may be lost during a stop).
 
-        If a stream ends while tasks have no result, the worker counts as crashed. The first message of
-        each such task comes again, alone and with a higher attempt. So the poison policy applies in
-        the end to a message that kills its workers. A node that stops in order sends no more tasks,
-        waits for the results (up to 4 s by default), and counts no failure. A worker also counts as
-        crashed if the node can't write to it for the lease time.
+        If a stream ends while tasks have no result, and the worker has not sent `stop`, the worker
+        counts as crashed. The first message of each such task comes again, alone and with a higher
+        attempt. So the poison policy applies in the end to a message that kills its workers. The node
+        also ends the stream if it can't write to the worker for the lease time. A node that stops in
+        order sends no more tasks, waits for the results (up to 4 s by default), and counts no failure.
 
         A worker can send the header `seriatim-worker-slots` with the number of tasks that it can start
         now, from 0 to `concurrency`. The node then puts `status` into each heartbeat, and the first

@@ -68,6 +68,8 @@ export interface ConsumeCounters {
  */
 export class ConsumeSession implements ConsumerStream {
   readonly credit: ConsumeCredit;
+  /** True from the first request with `closing` on. */
+  isClosing = false;
   readonly #context: ApiContext;
   readonly #counters: ConsumeCounters;
   readonly #latest: LatestStreams;
@@ -241,6 +243,7 @@ export class ConsumeSession implements ConsumerStream {
         request.open === null ? 'the first request has no open' : 'open comes with the first request only';
       throw new RefusalError('INVALID_REQUEST', `ConsumeRequest: ${what}`);
     }
+    if (request.closing) this.isClosing = true;
     // Before the settlements, which would wake their own partitions ahead of the others.
     this.credit.grant(request);
     if (request.open !== null) {

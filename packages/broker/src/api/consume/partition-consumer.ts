@@ -19,6 +19,7 @@ import type { ConsumeCredit, CreditTaker } from './consume-credit.ts';
 export interface ConsumerStream {
   readonly credit: ConsumeCredit;
   readonly writable: boolean;
+  readonly isClosing: boolean;
   deliver(partition: number, delivery: Delivery): void;
   settled(partition: number, row: number, refused: readonly number[], codes: readonly ErrorCode[]): void;
   event(partition: number, event: ConsumerEvent): void;
@@ -107,6 +108,9 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   }
   get writable(): boolean {
     return this.#stream.writable;
+  }
+  get isClosing(): boolean {
+    return this.#stream.isClosing;
   }
   /** True while the partition takes settlements. */
   get isAttached(): boolean {

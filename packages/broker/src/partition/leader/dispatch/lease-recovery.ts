@@ -151,7 +151,7 @@ export class LeaseRecovery {
     this.#timers.get(session)?.();
     const cancel = this.#options.term.after(limits.resumeMilliseconds, () => {
       this.#timers.delete(session);
-      this.#release(session, mayHaveDied && !isAttached(session));
+      this.#release(session, mayHaveDied && !consumer.sink.isClosing && !isAttached(session));
       onGone(session);
     });
     this.#timers.set(session, cancel);
@@ -175,7 +175,7 @@ export class LeaseRecovery {
 
   /**
    * Frees the groups that still wait for a session. `died` means that the consumer did not come
-   * back, so one of its messages might have killed it.
+   * back and was not closing, so one of its messages might have killed it.
    */
   #release(session: string, died: boolean): void {
     const { groups, abandon, onFreed } = this.#options;

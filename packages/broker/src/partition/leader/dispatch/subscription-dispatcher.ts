@@ -545,10 +545,13 @@ export class SubscriptionDispatcher {
 
   #expire(lease: Lease): void {
     const { group, holder } = lease;
-    if (group.inFlightMessages > 0) {
+    const hasMessages = group.inFlightMessages > 0;
+    if (hasMessages) {
       this.groups.tellLost(lease, 'LEASE_EXPIRED');
       holder.stalled = true;
       holder.sink.expired?.();
+    }
+    if (hasMessages && !holder.sink.isClosing) {
       this.settlements.abandon(lease, 'the lease ended before the message was settled');
     } else {
       this.groups.leaveToIndex(group);
