@@ -165,7 +165,9 @@ export class OpenTasks {
   tellLost(): void {
     const lost = [...this.#sent.values()].filter((task) => !task.toldLost && isLost(task));
     for (const task of lost) task.toldLost = true;
-    if (lost.length > 0) this.#write(encodeWorkResponse({ lostTasks: lost.map(({ id }) => id) }));
+    if (lost.length === 0) return;
+    const cancelledTasks = lost.filter(isCancelled).map(({ id }) => id);
+    this.#write(encodeWorkResponse({ lostTasks: lost.map(({ id }) => id), cancelledTasks }));
   }
 
   /** Gives back the tasks that were not sent yet. */
@@ -276,6 +278,8 @@ export class OpenTasks {
 }
 
 const isSettled = ({ messages }: OpenTask): boolean => messages.every(({ settled }) => settled);
+
+const isCancelled = ({ messages }: OpenTask): boolean => messages.some(({ lease }) => lease.isCancelled);
 
 const isLost = ({ batch, last }: OpenTask): boolean => batch?.isLost ?? last.settled;
 

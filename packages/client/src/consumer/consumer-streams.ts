@@ -471,7 +471,7 @@ export class ConsumerStreams implements StreamOwner {
       return;
     }
     const lease = same ? detached : this.#leases.find(partition, tokenEpoch, tokenCounter);
-    if (lease !== undefined) this.#listener.lost(lease, code);
+    if (lease !== undefined) this.#listener.lost(lease, lease.reasonOf(event));
   }
 
   #leaderChanged({ id }: StreamNode, stream: NodeStream, event: ConsumeEvent): void {

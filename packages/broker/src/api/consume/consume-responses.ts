@@ -157,9 +157,10 @@ export function consumeEvent(
       return { kind: CONSUME_EVENT_KIND_HELD, partition, group, routeEpoch, tokenEpoch, tokenCounter };
     }
     case 'lease-lost': {
-      const { group, routeEpoch, tokenEpoch, tokenCounter, reason, refused } = event;
+      const { group, routeEpoch, tokenEpoch, tokenCounter, reason, refused, lastSequence } = event;
       const kind = CONSUME_EVENT_KIND_LEASE_LOST;
-      return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, code: reason, ...refused };
+      const details = { code: reason, ...refused, ...(lastSequence !== undefined && { lastSequence }) };
+      return { kind, partition, group, routeEpoch, tokenEpoch, tokenCounter, ...details };
     }
     case 'begun': {
       const { group, routeEpoch, tokenEpoch, tokenCounter } = event;

@@ -199,7 +199,10 @@ export class LeaseRecovery {
     const key = this.#key(named);
     const group = groups.active.get(key);
     const lease = group?.lease ?? null;
-    const lost = (reason: LeaseLossReason): ConsumerEvent => lostLease(named, reason);
+    const lost = (reason: LeaseLossReason): ConsumerEvent => {
+      const lastSequence = applied.cancels.lastHeld(key, named);
+      return lastSequence > 0 ? { ...lostLease(named, 'CANCELLED'), lastSequence } : lostLease(named, reason);
+    };
     if (named.tokenEpoch < applied.tokenEpochMin) return lost('GENERATION_CHANGED');
     if (key < 0 || this.#wasAhead(named)) return lost('LEASE_EXPIRED');
     if (lease !== null && waitsFor(lease, session) && isNamed(lease, tokenEpoch, named)) {
@@ -373,7 +376,10 @@ export class LeaseRecovery {
 }
 
 /** Builds the event that tells a consumer that it cannot resume this lease. */
-export function lostLease(named: ResumedLease, reason: LeaseLossReason): ConsumerEvent {
+export function lostLease(
+  named: ResumedLease,
+  reason: LeaseLossReason,
+): Extract<ConsumerEvent, { type: 'lease-lost' }> {
   const { group, routeEpoch, tokenEpoch, tokenCounter } = named;
   return { type: 'lease-lost', group, routeEpoch, tokenEpoch, tokenCounter, reason };
 }
