@@ -1560,9 +1560,8 @@ type CreateSubscriptionRequest struct {
 	TimersInOrder bool
 
 	// The policy applies when a message has failed for this long, and no longer after MaxDeliveries
-	// failures. Only crashes of consumers still count for that limit. The pauses are spread at
-	// random. 0: off; [Forever]: for ever. A new subscription gets an hour, unless the request
-	// names this field or MaxDeliveries.
+	// failures. The pauses are spread at random. 0: off; [Forever]: for ever. A new subscription
+	// gets an hour, unless the request names this field or MaxDeliveries.
 	RetryFor time.Duration
 
 	// Retention does not wait for unsettled messages that are older than this, even if their group

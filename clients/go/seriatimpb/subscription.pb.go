@@ -45,7 +45,7 @@ const (
 	// The head is not to blame, but the group can't go on, for example because its state can't be
 	// decoded. The group is parked whatever the poison policy is, and no failure is counted.
 	SettlementKind_SETTLEMENT_KIND_PARK SettlementKind = 7
-	// As POSTPONE, but the head's failures stay as they are.
+	// As POSTPONE, but the head's failures stay as they are. A suspect stays one only before BEGIN.
 	SettlementKind_SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES SettlementKind = 8
 	// As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
 	// one by one.
@@ -897,9 +897,8 @@ type ConsumeOpen struct {
 	// Last sequence whose acknowledgement was answered; 0: none. If the group's head is not after it,
 	// the group was rewound, and the lease is lost.
 	ResumeSettledSequences []uint64 `protobuf:"varint,13,rep,packed,name=resume_settled_sequences,json=resumeSettledSequences,proto3" json:"resume_settled_sequences,omitempty"`
-	// This consumer sends BEGIN before it handles a suspect. If it dies, only the suspects that it
-	// was handling count a failure. It handles a suspect with an attempt above 2 alone, over all its
-	// streams, unless it is in `together_runs`. It may handle other suspects together.
+	// This consumer sends BEGIN before it handles a suspect. If it dies, that counts only against the
+	// suspects that it was handling. It keeps to `suspect_weights` over all its streams.
 	Announces bool `protobuf:"varint,14,opt,name=announces,proto3" json:"announces,omitempty"`
 	// This consumer counts `credit_bytes` exactly. For others the broker restores all bytes whenever
 	// the credit of messages is back at its highest value.
@@ -1112,8 +1111,8 @@ type ConsumeResponse struct {
 	RunRouteEpochs []uint64 `protobuf:"varint,5,rep,packed,name=run_route_epochs,json=runRouteEpochs,proto3" json:"run_route_epochs,omitempty"`
 	// The broker's time stamp of each run, milliseconds since 1970-01-01 UTC.
 	RunTimestampsMs []int64 `protobuf:"varint,6,rep,packed,name=run_timestamps_ms,json=runTimestampsMs,proto3" json:"run_timestamps_ms,omitempty"`
-	// Attempt of each run's first message: 1 plus its failures and excused deaths (see README.md),
-	// plus 1 if it is a suspect. The attempt of the other messages is 1.
+	// Attempt of each run's first message: 1 plus its failures and the deaths of its consumers. The
+	// attempt of the other messages is 1.
 	RunAttempts []uint32 `protobuf:"varint,7,rep,packed,name=run_attempts,json=runAttempts,proto3" json:"run_attempts,omitempty"`
 	// Token counter of each run's lease. The epoch of all these tokens is `token_epoch`.
 	RunTokenCounters []uint64 `protobuf:"varint,8,rep,packed,name=run_token_counters,json=runTokenCounters,proto3" json:"run_token_counters,omitempty"`
@@ -1157,14 +1156,14 @@ type ConsumeResponse struct {
 	CanReply bool `protobuf:"varint,22,opt,name=can_reply,json=canReply,proto3" json:"can_reply,omitempty"`
 	// True for runs with `steps`. Only clients of 0.2.0 read it.
 	CanShareTimers bool `protobuf:"varint,23,opt,name=can_share_timers,json=canShareTimers,proto3" json:"can_share_timers,omitempty"`
-	// Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no
-	// death counts against them, and they have an excuse left (see README.md).
-	TogetherRuns []uint32 `protobuf:"varint,24,rep,packed,name=together_runs,json=togetherRuns,proto3" json:"together_runs,omitempty"`
 	// On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
 	// feature level 11 on.
 	CanRefuse bool `protobuf:"varint,25,opt,name=can_refuse,json=canRefuse,proto3" json:"can_refuse,omitempty"`
 	// With runs: `SubscriptionInfo.id` of their subscription. A node of 0.2.0 leaves it out.
 	SubscriptionId uint64 `protobuf:"varint,26,opt,name=subscription_id,json=subscriptionId,proto3" json:"subscription_id,omitempty"`
+	// Parallel to `suspect_runs`. The suspects that a consumer handles at a time may weigh 64
+	// together, and the lightest go first. A missing weight counts as 64.
+	SuspectWeights []uint32 `protobuf:"varint,27,rep,packed,name=suspect_weights,json=suspectWeights,proto3" json:"suspect_weights,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1360,13 +1359,6 @@ func (x *ConsumeResponse) GetCanShareTimers() bool {
 	return false
 }
 
-func (x *ConsumeResponse) GetTogetherRuns() []uint32 {
-	if x != nil {
-		return x.TogetherRuns
-	}
-	return nil
-}
-
 func (x *ConsumeResponse) GetCanRefuse() bool {
 	if x != nil {
 		return x.CanRefuse
@@ -1379,6 +1371,13 @@ func (x *ConsumeResponse) GetSubscriptionId() uint64 {
 		return x.SubscriptionId
 	}
 	return 0
+}
+
+func (x *ConsumeResponse) GetSuspectWeights() []uint32 {
+	if x != nil {
+		return x.SuspectWeights
+	}
+	return nil
 }
 
 type ConsumeEvent struct {
@@ -1655,9 +1654,8 @@ type CreateSubscriptionRequest struct {
 	// default, so false counts only if the request names this field.
 	TimersInOrder bool `protobuf:"varint,15,opt,name=timers_in_order,json=timersInOrder,proto3" json:"timers_in_order,omitempty"`
 	// The policy applies when a message has failed for this many milliseconds, and no longer after
-	// `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-	// spread at random. 0: off; 2^53 - 1: for ever. A new subscription gets an hour, unless the
-	// request names this field or `max_deliveries`.
+	// `max_deliveries` failures. The pauses are spread at random. 0: off; 2^53 - 1: for ever. A new
+	// subscription gets an hour, unless the request names this field or `max_deliveries`.
 	RetryForMs uint64 `protobuf:"varint,16,opt,name=retry_for_ms,json=retryForMs,proto3" json:"retry_for_ms,omitempty"`
 	// Retention does not wait for unsettled messages that are older than this, even if their group is
 	// parked. Those that it removes count as lost. At least a second; 0: it waits for ever. Not with
@@ -6720,7 +6718,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
 	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
-	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\xea\a\n" +
+	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\x83\b\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -6752,11 +6750,11 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +
 	"\rtimer_keeping\x18\x15 \x01(\x0e2\x19.seriatim.v1.TimerKeepingR\ftimerKeeping\x12\x1b\n" +
 	"\tcan_reply\x18\x16 \x01(\bR\bcanReply\x12(\n" +
-	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\x12#\n" +
-	"\rtogether_runs\x18\x18 \x03(\rR\ftogetherRuns\x12\x1d\n" +
+	"\x10can_share_timers\x18\x17 \x01(\bR\x0ecanShareTimers\x12\x1d\n" +
 	"\n" +
 	"can_refuse\x18\x19 \x01(\bR\tcanRefuse\x12'\n" +
-	"\x0fsubscription_id\x18\x1a \x01(\x04R\x0esubscriptionId\"\xee\x05\n" +
+	"\x0fsubscription_id\x18\x1a \x01(\x04R\x0esubscriptionId\x12'\n" +
+	"\x0fsuspect_weights\x18\x1b \x03(\rR\x0esuspectWeightsJ\x04\b\x18\x10\x19R\rtogether_runs\"\xee\x05\n" +
 	"\fConsumeEvent\x121\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x1d.seriatim.v1.ConsumeEventKindR\x04kind\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x14\n" +

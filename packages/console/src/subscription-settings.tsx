@@ -23,10 +23,7 @@ export function SubscriptionSettings({ overview, info }: { overview: Overview; i
   const facts = {
     ...(retryForMs === 0
       ? { 'Gives up after': count(maxDeliveries, 'attempt') }
-      : {
-          'Retries for': retryForMs === Number.MAX_SAFE_INTEGER ? 'ever' : span(retryForMs),
-          'Max crashes': maxDeliveries,
-        }),
+      : { 'Retries for': retryForMs === Number.MAX_SAFE_INTEGER ? 'ever' : span(retryForMs) }),
     'When it gives up': deadLetterTopic === '' ? 'parks the group' : `dead letter to ${deadLetterTopic}`,
     'First back-off': span(info.backoffMs),
     'Longest back-off': span(info.backoffMaxMs),

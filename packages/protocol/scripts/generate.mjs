@@ -128,7 +128,7 @@ const OPTIONAL = new Set([
   'ConsumeRequest.retriesBelow',
   'ConsumeRequest.closing',
   'ConsumeEvent.limitsRetries',
-  'ConsumeResponse.togetherRuns',
+  'ConsumeResponse.suspectWeights',
   'ConsumeOpen.streamNumber',
   'Step.listsNoTimers',
   'CreateSubscriptionRequest.steps',

@@ -30,6 +30,7 @@ export * from './sequence-gap.ts';
 export * from './server-handlers.ts';
 export * from './setting-names.ts';
 export { strictDecoder } from './strict-decode.ts';
+export { SUSPECT_ROOM } from './suspect-room.ts';
 export * from './timer-headers.ts';
 export * from './walker/message-walker.ts';
 export * from './wire.ts';

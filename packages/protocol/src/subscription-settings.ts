@@ -52,7 +52,7 @@ export const SUBSCRIPTION_SETTINGS = {
   },
   retryForMs: {
     option: '--retry-for <time>',
-    help: 'retry a failed message for this long, or forever; --max-deliveries then counts only crashes (default: 1h; 0: off)',
+    help: 'retry a failed message for this long, or forever, in place of --max-deliveries (default: 1h; 0: off)',
   },
   emitsTo: {
     option: '--emits-to <topics>',

@@ -23,7 +23,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
   runAttempts: narrow,
   runTokenCounters: wide,
   suspectRuns: narrow,
-  togetherRuns: narrow,
+  suspectWeights: narrow,
   quietRuns: small,
   stateRuns: narrow,
   states: fc.array(text.map((one) => Buffer.from(one))),

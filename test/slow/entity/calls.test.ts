@@ -1,7 +1,7 @@
 import { CallError, Refusal } from '@seriatim/client';
 import { expect, it } from 'vitest';
 import { z } from 'zod';
-import { startBank, WALLET } from './bank.ts';
+import { HANDLERS, startBank, WALLET } from './bank.ts';
 
 it('books a repeat once, even after 50 minutes and with its fields in another order', async () => {
   const { broker, wallets, serve, ann } = await startBank();
@@ -210,4 +210,27 @@ it('refuses reserved names, misspelt fields and missing handlers', async () => {
   expect(define({ credit: z.int() })).toThrow('write { input }');
   await expect(wallets.serve({} as never)).rejects.toThrow('handlers.deposit');
   expect(['credit', 'constructor', 'then'].filter((name) => name in ann)).toEqual([]);
+});
+
+it('refuses a call that keeps killing its worker, and answers a slow one beside it', async () => {
+  const { broker, wallets } = await startBank();
+  let deaths = 0;
+  const start = async () => {
+    const worker = await wallets.serve({
+      ...HANDLERS,
+      balance: () => (deaths < 4 ? new Promise(() => {}) : 0),
+      async deposit() {
+        deaths++;
+        void broker.crashConsumer(worker).then(start);
+        return new Promise(() => {});
+      },
+    });
+  };
+  const slow = wallets.of('bob').balance(undefined, { timeout: '10m' });
+  const killer = wallets.of('ann').deposit({ cents: 1 }, { timeout: '10m' });
+  killer.catch(() => {});
+  await start();
+  await broker.advance('5m');
+  await expect(killer).rejects.toMatchObject({ code: 'FAILED' });
+  expect([deaths, await slow, await broker.parked()]).toEqual([5, 0, []]);
 });

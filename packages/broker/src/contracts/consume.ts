@@ -29,8 +29,8 @@ export interface Delivery {
    * have made an earlier consumer die or hang.
    */
   readonly suspectRuns: number[];
-  /** Those of them that need no trial alone, whatever their attempt is. */
-  readonly togetherRuns: number[];
+  /** How much of the consumer's room each of them takes. */
+  readonly suspectWeights: number[];
   /** The first so many runs are of quiet groups. */
   readonly quietRuns: number;
   /** As in ConsumeResponse; empty without steps. */

@@ -502,10 +502,9 @@ function poisonText({
 }: Subscription): string {
   const then = poisonPolicy === 'park' ? 'parks its group' : `goes to ${deadLetterTopic}`;
   if (retryForMilliseconds === undefined) return `${then} after ${count(maxDeliveries, 'failure')}`;
-  const crashes = `if it crashes consumers ${count(maxDeliveries, 'time')}`;
   return retryForMilliseconds === Number.MAX_SAFE_INTEGER
-    ? `is retried for ever, but ${then} ${crashes}`
-    : `${then} after ${span(retryForMilliseconds)} of failures, or ${crashes}`;
+    ? `is retried for ever, but ${then} if it keeps crashing consumers`
+    : `${then} after ${span(retryForMilliseconds)} of failures`;
 }
 
 async function writeLag(

@@ -75,8 +75,7 @@ export interface NewSubscription {
   readonly maxDeliveries?: number | undefined;
   /**
    * The policy applies when a message has failed for this long, such as `'3d'`, and never with
-   * `'forever'`. Only crashes of consumers then count for `maxDeliveries`, and the back-off is
-   * spread at random. 0 turns it off.
+   * `'forever'`. It replaces `maxDeliveries`, and spreads the back-off at random. 0 turns it off.
    * @defaultValue 1h, or off if you give `maxDeliveries`
    */
   readonly retryFor?: Duration | undefined;

@@ -188,7 +188,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     const demand = new Demand(config.creditMessages, config.creditBytes);
     this.#pulse = new Pulse(clock);
     this.#intake = new Intake(clock, demand, this.#pulse);
-    this.#suspects = new SuspectGate(this.#intake, clock);
+    this.#suspects = new SuspectGate(this.#intake);
     const identity = {
       topic,
       subscription,
@@ -316,7 +316,6 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
     else
       this.#pool = new HandlerPool({
         ...shared,
-        suspects: this.#suspects,
         handler: (task, step) => {
           // The handler gets a copy of the task, because it may change its array.
           const given = messagesPerTask === undefined ? task[0] : [...task];
@@ -406,7 +405,6 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
 
   #giveBackWaiting(): void {
     this.#intake.close();
-    this.#suspects.stop();
     for (const lease of this.#leases.all()) lease.release();
   }
 
@@ -470,7 +468,7 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
   #beat(now: number): void {
     this.#keeper.look(now, 0);
     this.#crashes.look();
-    this.#suspects.look();
+    this.#suspects.look(now);
     // What a handler waits for may have arrived during a stall.
     if (!this.#pulse.stalled) this.#watch?.look(now);
   }
@@ -481,7 +479,6 @@ export class Consumer implements AsyncIterable<ConsumedMessage> {
    */
   #shut(code: string): void {
     this.#intake.close();
-    this.#suspects.stop();
     this.#pulse.stop();
     this.#unwatchCluster?.();
     this.#streams.cancel();

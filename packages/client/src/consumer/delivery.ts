@@ -244,6 +244,11 @@ export class DeliveredMessage implements ConsumedMessage {
     return this.#step === 0 ? this.#run.attempt : 1;
   }
 
+  /** True while it is handled as a suspect. */
+  get isSuspect(): boolean {
+    return this.#run.lease.trial !== null;
+  }
+
   get timestamp(): number {
     return this.#run.timestamp;
   }
@@ -492,13 +497,8 @@ export class DeliveredMessage implements ConsumedMessage {
 export interface Delivery {
   readonly partition: number;
   readonly runs: readonly DeliveredRun[];
-  /**
-   * The delivery has a single message, which may have killed an earlier consumer: see
-   * {@link SuspectGate}.
-   */
-  readonly suspect: boolean;
-  /** The suspect needs no trial alone, whatever its attempt is. */
-  readonly together?: boolean;
+  /** Above 0, its single message may have killed an earlier consumer: see {@link SuspectGate}. */
+  readonly suspectWeight: number;
   /** The runs are of quiet groups, and go before those that wait already. */
   readonly first?: boolean;
 }

@@ -16,7 +16,6 @@ import { throwIfError } from './returned-error.ts';
 import type { FinishedStep } from './steps/lease-steps.ts';
 import { OpenStep } from './steps/open-step.ts';
 import { StepChain } from './steps/step-chain.ts';
-import type { SuspectGate } from './suspect-gate.ts';
 import { fillTask, type Task } from './task.ts';
 import { unwrapped } from './wrapped-signals.ts';
 
@@ -79,7 +78,6 @@ export interface HandlerPoolOptions {
   readonly intake: Intake;
   readonly clock: ClientClock;
   readonly watch: HandlerWatch;
-  readonly suspects: SuspectGate;
   readonly handler: (task: Task, step: OpenStep | StepChain | null) => void | Promise<void>;
   readonly messagesPerTask: number;
   readonly concurrency: number;
@@ -91,7 +89,6 @@ export interface HandlerPoolOptions {
 export class HandlerPool {
   readonly #intake: Intake;
   readonly #handler: HandlerPoolOptions['handler'];
-  readonly #suspects: SuspectGate;
   readonly #watch: HandlerWatch;
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
@@ -111,8 +108,7 @@ export class HandlerPool {
   readonly finished: Promise<void>;
 
   constructor(options: HandlerPoolOptions) {
-    const { intake, clock, watch, suspects, handler, messagesPerTask, concurrency, onFailed } = options;
-    this.#suspects = suspects;
+    const { intake, clock, watch, handler, messagesPerTask, concurrency, onFailed } = options;
     this.#intake = intake;
     this.#onFailed = onFailed;
     this.#handler = handler;
@@ -180,7 +176,7 @@ export class HandlerPool {
       };
       this.#groups.set(key, group);
       this.#setRetry(group, run.attempt > 1);
-      if (delivery.suspect) this.#first.unshift(group);
+      if (delivery.suspectWeight > 0) this.#first.unshift(group);
       else (delivery.first === true ? this.#first : this.#ready).push(group);
     }
   }
@@ -200,14 +196,6 @@ export class HandlerPool {
   /** True if a group waits, and a handler is free. */
   get #mayStart(): boolean {
     return this.#free > 0 && this.#first.length + this.#ready.length > 0;
-  }
-
-  /**
-   * True if tasks have only one message now, because a suspect is tried alone. Each crash counts
-   * against that suspect. So a crash must also reveal its real cause, which a full task would hide.
-   */
-  get #isCareful(): boolean {
-    return this.#pace.taskMessages > 1 && this.#suspects.triesAlone;
   }
 
   #pump(): void {
@@ -239,9 +227,8 @@ export class HandlerPool {
       if (first === null) break;
       this.#setRetry(group, first.attempt > 1);
       const taken: Task = [first];
-      // A crash counts against each suspect that is being tried, so it must reveal its real cause.
-      const calls = this.#suspects.tries ? 1 : group.calls;
-      if (this.#pace.taskMessages * calls > 1 && !this.#isCareful)
+      const { calls } = group;
+      if (this.#pace.taskMessages * calls > 1)
         fillTask(taken, (group.run as DeliveredRun).lease, group.runs, this.#pace.taskMessages, calls, now);
       group.begunAt = now;
       this.#pace.began(group.run?.quiet === true);
@@ -374,8 +361,6 @@ export class HandlerPool {
       lease.groupMessages = this.#pace.messagesFor(group.milliseconds, messageBytes, this.#groups.size);
       this.#pace.limitGroups(messageBytes, this.#groups.size);
     }
-    // The broker then has each acknowledgement before the next message can cause a crash.
-    if (this.#isCareful) lease.groupMessages = 1;
   }
 
   /**

@@ -86,7 +86,7 @@ export class LeaseKeeper {
     const idle = [...this.#leases.all()].filter((lease) => !(lease.ended || lease.inHand || lease.settled));
     if (idle.reduce((sum, { last, taken }) => sum + last - taken, 0) <= most) return surplus;
     for (const lease of idle.sort((one, other) => one.arrival - other.arrival)) {
-      if (waiting < most) waiting += lease.isLinedUp ? 0 : lease.last - lease.taken;
+      if (waiting < most) waiting += lease.awaitsRoom ? 0 : lease.last - lease.taken;
       else if (!this.#keeps(lease, now)) surplus.push(lease);
     }
     return surplus;

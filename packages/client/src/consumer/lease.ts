@@ -118,8 +118,8 @@ export class Lease {
   steps: LeaseSteps | null = null;
   /** Set while a suspect of this lease has its turn. */
   trial: Trial | null = null;
-  /** True while its suspect waits in line for its trial. It is then in no other group's way. */
-  isLinedUp = false;
+  /** True while its suspect waits for room. It is then in no other group's way. */
+  awaitsRoom = false;
   /** Last sequence that the application took. */
   taken: number;
   /** How many unsettled messages the broker is to give of this group; 0: not known yet. */

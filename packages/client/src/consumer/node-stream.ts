@@ -17,6 +17,7 @@ import {
   SETTLEMENT_KIND_BEGIN,
   SETTLEMENT_KIND_EXTEND,
   SETTLEMENT_KIND_REJECT,
+  SUSPECT_ROOM,
 } from '@seriatim/protocol';
 import type { SeriatimError } from '../contracts/error.ts';
 import type { BrokerConnection, ClientClock, ConsumeCall, ConsumeListener } from '../contracts/ports.ts';
@@ -285,25 +286,19 @@ export class NodeStream implements LeaseStream, ConsumeListener {
 
   /** Delivers each suspect separately, because it waits for its turn. Quiet groups may go first. */
   #deliver(
-    { partition, suspectRuns, togetherRuns, quietRuns }: DecodedConsumeResponse,
+    { partition, suspectRuns, suspectWeights, quietRuns }: DecodedConsumeResponse,
     runs: readonly DeliveredRun[],
   ): void {
     const { listener, account, clock } = this.#options;
     const others = suspectRuns.length === 0 ? runs : runs.filter((_run, at) => !suspectRuns.includes(at));
     const first = quietRuns > 0 && account.reservedMessages > 0 ? others.filter((run) => run.quiet) : [];
     for (const run of first) run.goFirst(clock.now());
-    if (first.length > 0) listener.delivered({ partition, runs: first, suspect: false, first: true });
+    if (first.length > 0) listener.delivered({ partition, runs: first, suspectWeight: 0, first: true });
     if (others.length > first.length)
-      listener.delivered({ partition, runs: others.slice(first.length), suspect: false });
-    if (suspectRuns.length === 0) return;
-    runs.forEach((run, at) => {
-      if (others.includes(run)) return;
-      listener.delivered({
-        partition,
-        runs: [run],
-        suspect: true,
-        together: togetherRuns?.includes(at) === true,
-      });
+      listener.delivered({ partition, runs: others.slice(first.length), suspectWeight: 0 });
+    suspectRuns.forEach((at, place) => {
+      const suspectWeight = Math.min(suspectWeights?.[place] || SUSPECT_ROOM, SUSPECT_ROOM);
+      listener.delivered({ partition, runs: runs.slice(at, at + 1), suspectWeight });
     });
   }
 

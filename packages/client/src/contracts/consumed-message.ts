@@ -35,14 +35,8 @@ export interface NackOptions {
  */
 export interface ConsumedMessage extends StoredMessage {
   /**
-   * 1 for the first delivery; higher after failures.
-   *
-   * If a consumer crashes or its lease expires, the first unsettled message of each of its groups
-   * becomes a *suspect*. That counts no failure. Each further crash counts one for the suspects
-   * that were being handled. A consumer tries a suspect with a failure apart from other suspects,
-   * so only the message that causes the crashes parks its group. With `retryFor`, a suspect
-   * without a counted crash is tried with others, and an ordinary failure ends its suspicion.
-   * A message has `maxDeliveries - 2` such excuses, and at most three.
+   * 1 for the first delivery. It rises with each failure, and if a consumer crashes or loses its
+   * lease while it has the message.
    */
   readonly attempt: number;
   /**

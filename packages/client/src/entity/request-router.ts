@@ -14,8 +14,10 @@ import { invalidInput, readInput } from './method-input.ts';
 import type { EntityRequest, MethodRunner } from './method-runner.ts';
 import { isRefusal, Refusal } from './refusal.ts';
 
-/** For calls that hang or crash their workers. It is below the default of `maxDeliveries`. */
+/** For calls that hang. It is below the default of `maxDeliveries`. */
 const CALL_ATTEMPTS_MAX = 4;
+/** Another call's crashes can take four attempts, and the sixth crash would park the key. */
+const SUSPECT_ATTEMPTS_MAX = 5;
 /** Other callers of the key wait behind a failing call, and a long pause cures no bug. */
 const CALL_PAUSE_MILLISECONDS = 100;
 /** The pauses of a send that waits for a newer worker begin with this, and grow slowly. */
@@ -66,7 +68,7 @@ export class RequestRouter {
     const method = this.#methods.get(name);
     if (method === undefined) return this.#awaitMethod(request, name);
     if (type === 'call' && method.internal) return refuse(request, unknownMethod(name));
-    if (type === 'call' && message.attempt > CALL_ATTEMPTS_MAX)
+    if (type === 'call' && message.attempt > (message.isSuspect ? SUSPECT_ATTEMPTS_MAX : CALL_ATTEMPTS_MAX))
       return this.#refuseAndWarn(request, failedCall());
     return andThen(readInput(method, input), (parsed) => {
       if (!(parsed instanceof Refusal)) {
@@ -82,7 +84,7 @@ export class RequestRouter {
 
   /**
    * Refuses a call at its second exception, because a failure that comes `retryFor` after the first
-   * parks the key. The consumer and the broker count timeouts and crashes, so those still can.
+   * parks the key. The consumer counts timeouts, so those still can.
    */
   #failed(request: EntityRequest, error: unknown): void {
     const { type, message } = request;

@@ -39,11 +39,11 @@ it('frees the credit of a quiet group that it gives back, except while the handl
   expect(givesBack(3, 500)).toEqual({ ended: true, freed: 1 });
 });
 
-it('does not count suspects that wait to be tried alone against other groups', () => {
+it('does not count suspects that wait for room against other groups', () => {
   const { demand, arrive, look } = setUp();
   vi.spyOn(demand, 'waitingMax', 'get').mockReturnValue(1);
   const leases = [1, 2, 3].map(arrive);
-  leases[0].isLinedUp = true;
+  leases[0].awaitsRoom = true;
   look(0, 10);
   expect(leases.map(({ ended }) => ended)).toEqual([false, false, true]);
 });

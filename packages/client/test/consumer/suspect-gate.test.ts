@@ -1,8 +1,4 @@
-import {
-  decodeConsumeResponse,
-  encodeConsumeResponse,
-  SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
-} from '@seriatim/protocol';
+import { decodeConsumeResponse, encodeConsumeResponse } from '@seriatim/protocol';
 import { describe, expect, it } from 'vitest';
 import { CreditAccount } from '../../src/consumer/credit.ts';
 import { DeliveredRun } from '../../src/consumer/delivery.ts';
@@ -14,26 +10,10 @@ import { SuspectGate } from '../../src/consumer/suspect-gate.ts';
 
 const MESSAGE = Buffer.from([0x7a, 1, 0x61]);
 
-const postpone = (lease: Lease) =>
-  lease.fail({
-    kind: SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES,
-    sequence: 1,
-    milliseconds: 1,
-    reason: '',
-  });
-
 function setUp() {
   const clock = { now: () => 0, random: () => 0.5, schedule: () => () => {}, soon: () => {} };
   const intake = new Intake(clock, new Demand(10), new Pulse(clock));
-  const pauses = new Set<() => void>();
-  const schedule = (_: number, task: () => void) => {
-    pauses.add(task);
-    return () => void pauses.delete(task);
-  };
-  const endPause = (): void => {
-    for (const task of [...pauses]) if (pauses.delete(task)) task();
-  };
-  const gate = new SuspectGate(intake, { schedule });
+  const gate = new SuspectGate(intake);
   const account = new CreditAccount({ demand: { messages: 10 }, bytes: 1_000, streams: 1 });
   account.grant();
   const announced: string[] = [];
@@ -44,12 +24,12 @@ function setUp() {
     begin: ({ group }) => void announced.push(group),
   };
   /** A suspect comes: the only message of its group. */
-  const suspect = (group: string, attempt = 3, together = false): Lease => {
+  const suspect = (group: string, suspectWeight = 64): Lease => {
     const columns = {
       ...{ partition: 0, runLengths: [1], runOffsets: [0], runSequences: [1], runRouteEpochs: [1] },
       ...{
         runTimestampsMs: [0],
-        runAttempts: [attempt],
+        runAttempts: [2],
         runTokenCounters: [1],
         suspectRuns: [0],
         tokenEpoch: 1,
@@ -63,7 +43,7 @@ function setUp() {
     account.received(1, MESSAGE.length);
     const run = new DeliveredRun(lease, response, 0, 0, account);
     lease.came(run);
-    gate.add({ partition: 0, runs: [run], suspect: true, together });
+    gate.add({ partition: 0, runs: [run], suspectWeight });
     return lease;
   };
   /**
@@ -79,27 +59,36 @@ function setUp() {
     const response = decodeConsumeResponse(encodeConsumeResponse(columns, [MESSAGE]));
     const run = new DeliveredRun(lease, response, 0, 0, account);
     lease.came(run);
-    gate.add({ partition: 0, runs: [run], suspect: false });
+    gate.add({ partition: 0, runs: [run], suspectWeight: 0 });
   };
   const sequence = (): number | undefined => intake.take()?.runs[0]?.take(0)?.sequence;
   const take = (): string | undefined => intake.take()?.runs[0]?.take(0)?.group;
-  return { suspect, more, sequence, take, announced, account, stream, endPause, gate, pauses };
+  return { suspect, more, sequence, take, announced, account, stream, gate };
 }
 
 describe('suspects', () => {
-  it('are tried together the first time, and alone when one of them may have killed a consumer', () => {
-    const { suspect, take, announced, endPause } = setUp();
-    const again = suspect('again');
-    const firsts = ['a', 'b', 'c'].map((group) => suspect(group, 2));
-    expect(announced).toEqual(['again']);
-    again.ack(1);
-    expect(announced).toEqual(['again', 'a', 'b', 'c']);
-    for (const one of firsts) one.trial?.begun();
-    suspect('later');
-    expect([take(), take(), take(), take()]).toEqual(['a', 'b', 'c', undefined]);
-    for (const one of firsts) one.ack(1);
-    endPause();
-    expect(announced.at(-1)).toBe('later');
+  it.each([
+    [1, 64],
+    [4, 16],
+    [16, 4],
+    [64, 1],
+  ])('of weight %i are tried %i at once', (weight, most) => {
+    const { suspect, announced } = setUp();
+    const leases = Array.from({ length: 70 }, (_, at) => suspect(`${at}`, weight));
+    expect(announced).toHaveLength(most);
+    leases[0].ack(1);
+    expect(announced).toHaveLength(most + 1);
+  });
+
+  it('are tried lightest first, and different weights share the room', () => {
+    const { suspect, announced } = setUp();
+    const first = suspect('first');
+    suspect('heavy');
+    const others = [16, 16, 4, 16, 1, 16].map((weight, at) => suspect(`${weight}:${at}`, weight));
+    first.ack(1);
+    expect(announced).toEqual(['first', '1:4', '4:2', '16:0', '16:1', '16:3']);
+    for (const one of others) one.ack(1);
+    expect(announced.slice(-2)).toEqual(['16:5', 'heavy']);
   });
 
   it('that killed a consumer are handed out one at a time, each when its broker has noted that it begins', () => {
@@ -114,74 +103,13 @@ describe('suspects', () => {
     expect(take()).toBe('b');
   });
 
-  it.each([
-    [2, false],
-    [9, true],
-  ])(
-    'of attempt %i (together: %s) go ahead of one that is tried alone, but only once',
-    (attempt, together) => {
-      const { suspect, announced, endPause } = setUp();
-      const a = suspect('a', attempt, together);
-      const alone = [suspect('x'), suspect('y')];
-      const b = suspect('b', attempt, together);
-      postpone(a);
-      const returned = suspect('a', attempt, together);
-      b.ack(1);
-      suspect('c', attempt, together).ack(1);
-      expect(announced).toEqual(['a', 'b', 'c']);
-      endPause();
-      alone[0].ack(1);
-      postpone(returned);
-      suspect('a', attempt, together);
-      endPause();
-      expect(announced).toEqual(['a', 'b', 'c', 'x', 'a', 'y']);
-    },
-  );
-
-  it('that were given back untried still go ahead', () => {
-    const { suspect, announced } = setUp();
-    suspect('long', 2);
-    suspect('x');
-    suspect('a', 2).release();
-    suspect('a', 2);
-    expect(announced).toEqual(['long', 'a', 'a']);
-  });
-
-  it('that are given back cause no pause, because that can repeat without end', () => {
-    const { suspect, announced } = setUp();
-    const a = suspect('a', 2);
-    suspect('x');
-    a.release();
-    expect(announced).toEqual(['a', 'x']);
-  });
-
-  it('that have returned do not wait for one whose lease has ended', () => {
-    const { suspect, announced, gate } = setUp();
-    suspect('long', 2);
-    const x = suspect('x');
-    postpone(suspect('a', 2));
-    suspect('a', 2);
-    x.end('LEASE_LOST');
-    gate.look();
-    expect(announced).toEqual(['long', 'a', 'a']);
-  });
-
-  it('leave no timer behind when the gate stops', () => {
-    const { suspect, gate, pauses } = setUp();
-    const a = suspect('a', 2);
-    suspect('x');
-    a.ack(1);
-    expect(pauses.size).toBe(1);
-    gate.stop();
-    expect(pauses.size).toBe(0);
-  });
-
-  it('that wait to be tried alone hold no credit for messages, and none for bytes after their lease', () => {
-    const { suspect, account } = setUp();
+  it('that wait for room hold no credit for messages, and none for bytes after their lease', () => {
+    const { suspect, account, gate } = setUp();
     suspect('tried');
     const lost = suspect('waits');
-    expect(account.grant()).toEqual({ messages: 2, bytes: 0 });
+    expect(account.grant()).toEqual({ messages: 1, bytes: 0 });
     lost.end('LEASE_LOST');
+    gate.look(0);
     suspect('waits');
     expect(account.grant()).toEqual({ messages: 1, bytes: MESSAGE.length });
   });

@@ -1095,7 +1095,7 @@ export const SETTLEMENT_KIND_POSTPONE = 6;
  * decoded. The group is parked whatever the poison policy is, and no failure is counted.
  */
 export const SETTLEMENT_KIND_PARK = 7;
-/** As POSTPONE, but the head's failures stay as they are. */
+/** As POSTPONE, but the head's failures stay as they are. A suspect stays one only before BEGIN. */
 export const SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES = 8;
 /**
  * As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come one
@@ -2641,9 +2641,8 @@ export interface ConsumeOpen {
    */
   readonly resumeSettledSequences: readonly number[];
   /**
-   * This consumer sends BEGIN before it handles a suspect. If it dies, only the suspects that it
-   * was handling count a failure. It handles a suspect with an attempt above 2 alone, over all its
-   * streams, unless it is in `together_runs`. It may handle other suspects together.
+   * This consumer sends BEGIN before it handles a suspect. If it dies, that counts only against the
+   * suspects that it was handling. It keeps to `suspect_weights` over all its streams.
    */
   readonly announces: boolean;
   /**
@@ -2699,8 +2698,8 @@ export interface ConsumeResponse {
   /** The broker's time stamp of each run, milliseconds since 1970-01-01 UTC. */
   readonly runTimestampsMs: readonly number[];
   /**
-   * Attempt of each run's first message: 1 plus its failures and excused deaths (see README.md),
-   * plus 1 if it is a suspect. The attempt of the other messages is 1.
+   * Attempt of each run's first message: 1 plus its failures and the deaths of its consumers. The
+   * attempt of the other messages is 1.
    */
   readonly runAttempts: readonly number[];
   /** Token counter of each run's lease. The epoch of all these tokens is `token_epoch`. */
@@ -2762,17 +2761,17 @@ export interface ConsumeResponse {
   /** True for runs with `steps`. Only clients of 0.2.0 read it. */
   readonly canShareTimers: boolean;
   /**
-   * Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no death
-   * counts against them, and they have an excuse left (see README.md).
-   */
-  readonly togetherRuns?: readonly number[];
-  /**
    * On a stream with `steps`: the steps of the response's runs may have `Reply.refused`, as from
    * feature level 11 on.
    */
   readonly canRefuse?: boolean;
   /** With runs: `SubscriptionInfo.id` of their subscription. A node of 0.2.0 leaves it out. */
   readonly subscriptionId?: number;
+  /**
+   * Parallel to `suspect_runs`. The suspects that a consumer handles at a time may weigh 64
+   * together, and the lightest go first. A missing weight counts as 64.
+   */
+  readonly suspectWeights?: readonly number[];
 }
 
 export interface ConsumeEvent {
@@ -2895,9 +2894,8 @@ export interface CreateSubscriptionRequest {
   readonly timersInOrder?: boolean;
   /**
    * The policy applies when a message has failed for this many milliseconds, and no longer after
-   * `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-   * spread at random. 0: off; 2^53 - 1: for ever. A new subscription gets an hour, unless the
-   * request names this field or `max_deliveries`.
+   * `max_deliveries` failures. The pauses are spread at random. 0: off; 2^53 - 1: for ever. A new
+   * subscription gets an hour, unless the request names this field or `max_deliveries`.
    */
   readonly retryForMs?: number;
   /**

@@ -705,9 +705,9 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.varintField(21, from.timerKeeping ?? 0);
   writer.varintField(22, from.canReply ? 1 : 0);
   writer.varintField(23, from.canShareTimers ? 1 : 0);
-  writer.packedField(24, from.togetherRuns ?? NONE);
   writer.varintField(25, from.canRefuse ? 1 : 0);
   writer.varintField(26, from.subscriptionId ?? 0);
+  writer.packedField(27, from.suspectWeights ?? NONE);
 }
 
 /** {@link ConsumeResponse} as read. */
@@ -737,9 +737,9 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   let timerKeeping: number = 0;
   let canReply: boolean = false;
   let canShareTimers: boolean = false;
-  const togetherRuns: number[] = [];
   let canRefuse: boolean = false;
   let subscriptionId: number = 0;
+  const suspectWeights: number[] = [];
   const messageStarts: number[] = [];
   const messageEnds: number[] = [];
   while (!reader.done) {
@@ -774,13 +774,13 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 168: timerKeeping = reader.varint(); break;
       case 176: canReply = reader.varint() !== 0; break;
       case 184: canShareTimers = reader.varint() !== 0; break;
-      case 194: case 192: reader.repeated(tag & 7, togetherRuns); break;
       case 200: canRefuse = reader.varint() !== 0; break;
       case 208: subscriptionId = reader.varint(); break;
+      case 218: case 216: reader.repeated(tag & 7, suspectWeights); break;
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, togetherRuns, canRefuse, subscriptionId, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, canRefuse, subscriptionId, suspectWeights, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */

@@ -22,9 +22,9 @@ async function setUp(broker: TestBroker, concurrency: number) {
     running.delete(group);
     throw new Error('no answer');
   };
-  const start = (handlers = concurrency) => {
+  const start = (handlers = concurrency, handlerTimeout = '10s') => {
     const worker = cluster.consumer({ topic: 't', subscription: 's' });
-    worker.run(call, { concurrency: handlers, handlerTimeout: '10s' }).catch(() => {});
+    worker.run(call, { concurrency: handlers, handlerTimeout }).catch(() => {});
     return worker;
   };
   const send = (groups: string[]) =>
@@ -61,7 +61,7 @@ it('does not call a suspect stuck while it waits for its turn, and explains the 
     await broker.advance('1s');
     await broker.crashConsumer(worker);
   }
-  const worker = start();
+  const worker = start(200, '80s');
   await broker.advance('95s');
   const { admin } = broker.cluster;
   const { findings } = await admin.cluster.overview({ topic: 't', subscription: 's' });
@@ -110,7 +110,7 @@ it('tries all healthy suspects of a crash before the next one that hangs alone',
   worker.abort();
 });
 
-it('shares the suspects that are tried alone with workers that come later', async () => {
+it('shares the suspects that wait for room with workers that come later', async () => {
   await using broker = await TestBroker.start({ handlerWait: 1 });
   const { running, start } = await setUp(broker, 16);
   for (let crashes = 0; crashes < 2; crashes++) {
@@ -118,13 +118,13 @@ it('shares the suspects that are tried alone with workers that come later', asyn
     await broker.advance('1s');
     await broker.crashConsumer(worker);
   }
-  const workers = [start()];
+  running.clear();
+  const workers = [start(200, '10m')];
   await broker.advance('45s');
-  workers.push(start(), start());
-  await broker.advance('1s');
-  const { groups } = broker.cluster.admin;
-  const tried = await Promise.all([...running].map((group) => groups.get('t', 's', group)));
-  expect(tried.filter(({ next }) => next.includes('count against it: 1.'))).toHaveLength(3);
+  expect(running.size).toBe(16);
+  workers.push(start(200, '10m'), start(200, '10m'));
+  await broker.advance('1m');
+  expect(running.size).toBe(3 * 16);
   for (const worker of workers) worker.abort();
 });
 
@@ -167,58 +167,29 @@ it('keeps a quarter of the handlers for healthy customers, and retries each dead
 });
 
 it.each([
-  ['fails once and then kills', 2, 3],
-  ['fails once and then kills', 5, 6],
-  ['kills and fails in turn', 2, 3],
-  ['kills and fails in turn', 3, 5],
-  ['kills and fails in turn', 5, 9],
-])('parks only a message that %s, with maxDeliveries %i', async (kind, maxDeliveries, deathsExpected) => {
-  const killsAt = (attempt: number) => (kind.endsWith('in turn') ? attempt % 2 === 1 : attempt > 1);
+  ['always kills', () => true, 'killer'],
+  ['fails once and then kills', (attempt) => attempt > 1, 'killer'],
+  // The slow job has six deaths in a row, and the killer never has two.
+  ['kills and fails in turn', (attempt) => attempt % 2 === 1, 'slow'],
+])('parks only for six deaths in a row: a message that %s', async (_, killsAt, parked) => {
   await using broker = await TestBroker.start({ handlerWait: 1 });
   const { cluster } = broker;
-  const { groups, subscriptions, topics } = cluster.admin;
+  const { subscriptions, topics } = cluster.admin;
   await topics.create({ name: 't' });
-  await subscriptions.create({ topic: 't', name: 's', retryFor: '3d', maxDeliveries });
+  await subscriptions.create({ topic: 't', name: 's', backoffMax: '2s' });
   for (const group of ['killer', 'slow']) await cluster.producer().send('t', { group, value: '' });
-  const stateOf = async (group: string) => (await groups.get('t', 's', group)).state;
-  let deaths = 0;
   let kills = false;
   const handle = async ({ group, attempt }: ConsumedMessage): Promise<void> => {
     if (group === 'killer' && !killsAt(attempt)) throw new Error('not yet');
     kills ||= group === 'killer';
     await new Promise(() => {});
   };
-  for (; (await stateOf('killer')) !== 'parked'; deaths++) {
+  for (let deaths = 0; deaths < 6; deaths++) {
     const worker = cluster.consumer({ topic: 't', subscription: 's' });
     worker.run(handle, { handlerTimeout: '10s' }).catch(() => {});
-    for (kills = false; !kills && (await stateOf('killer')) !== 'parked'; ) await broker.advance('100ms');
+    for (kills = false; !kills; ) await broker.advance('500ms');
     await broker.crashConsumer(worker);
   }
-  expect(deaths).toBe(deathsExpected);
-  expect(await stateOf('slow')).not.toBe('parked');
-});
-
-it('parks a message that throws at once and kills at every ninth attempt, not a long one beside it', async () => {
-  await using broker = await TestBroker.start({ handlerWait: 1 });
-  const { cluster } = broker;
-  const { groups, subscriptions, topics } = cluster.admin;
-  await topics.create({ name: 't' });
-  await subscriptions.create({ topic: 't', name: 's', retryFor: '3d', backoffMax: '2s' });
-  for (const group of ['killer', 'long']) await cluster.producer().send('t', { group, value: '' });
-  const stateOf = async (group: string) => (await groups.get('t', 's', group)).state;
-  let kills = false;
-  const handle = async ({ group, attempt, signal }: ConsumedMessage): Promise<void> => {
-    if (group === 'killer' && attempt % 9 !== 0) throw new Error('not yet');
-    kills ||= group === 'killer';
-    await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
-  };
-  for (let deaths = 0; deaths < 12 && (await stateOf('killer')) !== 'parked'; deaths++) {
-    const worker = cluster.consumer({ topic: 't', subscription: 's' });
-    worker.run(handle, { handlerTimeout: '1m' }).catch(() => {});
-    for (kills = false; !kills; ) await broker.advance('2s');
-    await broker.crashConsumer(worker);
-    await broker.advance('5s');
-  }
-  expect(await stateOf('long')).not.toBe('parked');
-  expect(await stateOf('killer')).toBe('parked');
+  await broker.advance('5s');
+  expect(await broker.parked()).toMatchObject([{ group: parked }]);
 });

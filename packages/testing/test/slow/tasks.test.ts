@@ -272,28 +272,6 @@ describe('a crash during a task', () => {
     expect(tasks).toEqual([range(1, 4), [1], [2], [3], [4], range(5, 8)]);
   });
 
-  it('makes all tasks small while a suspect is tried that has failed before', async () => {
-    const { broker, send, start, tasks } = await setUp();
-    await send('suspect', 1);
-    for (const _ of range(1, 2)) {
-      const { worker } = start({ messagesPerTask: 3 }, forever);
-      await broker.advance('5s');
-      await broker.crashConsumer(worker);
-    }
-    let release = (): void => {};
-    start({ messagesPerTask: 3 }, ([{ group }]) =>
-      group === 'suspect' ? new Promise((resolve) => (release = resolve)) : undefined,
-    );
-    await broker.advance('5s');
-    await send('other', 3);
-    await broker.advance('1s');
-    release();
-    await broker.drain();
-    await send('other', 3);
-    await broker.drain();
-    expect(tasks.slice(3)).toEqual([[1], [2], [3], [4, 5, 6]]);
-  });
-
   it.each([1, 3])('parks only the message that kills workers, with %i of them', async (count) => {
     const { broker, send, start } = await setUp({ maxDeliveries: 3 });
     await Promise.all([send('deadly', 60), send('slow', 60)]);
@@ -318,7 +296,7 @@ describe('a crash during a task', () => {
       found = (await broker.parked()).length > 0;
     }
     expect(await broker.parked()).toMatchObject([{ group: 'deadly', headSequence: 40 }]);
-    // One in the task, one that makes the message a suspect, and one for each of its deliveries.
-    expect(crashes).toBe(2 + 3);
+    // One in the task, and six of the message alone.
+    expect(crashes).toBe(1 + 6);
   });
 });

@@ -1009,9 +1009,9 @@ class CreateSubscriptionRequest:
     """
     retry_for: timedelta | None = None
     """The policy applies when a message has failed for this long, and no longer after
-    `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
-    are spread at random. None: off; `seriatim.FOREVER`: for ever. A new subscription gets an
-    hour, unless the request names this field or `max_deliveries`.
+    `max_deliveries` failures. The pauses are spread at random. None: off; `seriatim.FOREVER`:
+    for ever. A new subscription gets an hour, unless the request names this field or
+    `max_deliveries`.
     """
     expire_after: timedelta | None = None
     """Retention does not wait for unsettled messages that are older than this, even if their
@@ -1604,9 +1604,9 @@ class SubscriptionSettings(TypedDict, total=False):
     """
     retry_for: timedelta | None
     """The policy applies when a message has failed for this long, and no longer after
-    `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses
-    are spread at random. None: off; `seriatim.FOREVER`: for ever. A new subscription gets an
-    hour, unless the request names this field or `max_deliveries`.
+    `max_deliveries` failures. The pauses are spread at random. None: off; `seriatim.FOREVER`:
+    for ever. A new subscription gets an hour, unless the request names this field or
+    `max_deliveries`.
     """
     expire_after: timedelta | None
     """Retention does not wait for unsettled messages that are older than this, even if their

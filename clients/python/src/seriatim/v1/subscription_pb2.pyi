@@ -56,7 +56,7 @@ class _SettlementKindEnumTypeWrapper(google.protobuf.internal.enum_type_wrapper.
     decoded. The group is parked whatever the poison policy is, and no failure is counted.
     """
     SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES: _SettlementKind.ValueType  # 8
-    """As POSTPONE, but the head's failures stay as they are."""
+    """As POSTPONE, but the head's failures stay as they are. A suspect stays one only before BEGIN."""
     SETTLEMENT_KIND_POSTPONE_WHOLE: _SettlementKind.ValueType  # 9
     """As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
     one by one.
@@ -95,7 +95,7 @@ SETTLEMENT_KIND_PARK: SettlementKind.ValueType  # 7
 decoded. The group is parked whatever the poison policy is, and no failure is counted.
 """
 SETTLEMENT_KIND_POSTPONE_KEEPING_FAILURES: SettlementKind.ValueType  # 8
-"""As POSTPONE, but the head's failures stay as they are."""
+"""As POSTPONE, but the head's failures stay as they are. A suspect stays one only before BEGIN."""
 SETTLEMENT_KIND_POSTPONE_WHOLE: SettlementKind.ValueType  # 9
 """As POSTPONE, but with `steps` the messages can fill a task after the delay, and need not come
 one by one.
@@ -588,9 +588,8 @@ class ConsumeOpen(google.protobuf.message.Message):
     to 64 of [A-Za-z0-9-].
     """
     announces: builtins.bool
-    """This consumer sends BEGIN before it handles a suspect. If it dies, only the suspects that it
-    was handling count a failure. It handles a suspect with an attempt above 2 alone, over all its
-    streams, unless it is in `together_runs`. It may handle other suspects together.
+    """This consumer sends BEGIN before it handles a suspect. If it dies, that counts only against the
+    suspects that it was handling. It keeps to `suspect_weights` over all its streams.
     """
     exact_bytes: builtins.bool
     """This consumer counts `credit_bytes` exactly. For others the broker restores all bytes whenever
@@ -712,9 +711,9 @@ class ConsumeResponse(google.protobuf.message.Message):
     TIMER_KEEPING_FIELD_NUMBER: builtins.int
     CAN_REPLY_FIELD_NUMBER: builtins.int
     CAN_SHARE_TIMERS_FIELD_NUMBER: builtins.int
-    TOGETHER_RUNS_FIELD_NUMBER: builtins.int
     CAN_REFUSE_FIELD_NUMBER: builtins.int
     SUBSCRIPTION_ID_FIELD_NUMBER: builtins.int
+    SUSPECT_WEIGHTS_FIELD_NUMBER: builtins.int
     partition: builtins.int
     token_epoch: builtins.int
     lease_milliseconds: builtins.int
@@ -767,8 +766,8 @@ class ConsumeResponse(google.protobuf.message.Message):
 
     @property
     def run_attempts(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
-        """Attempt of each run's first message: 1 plus its failures and excused deaths (see README.md),
-        plus 1 if it is a suspect. The attempt of the other messages is 1.
+        """Attempt of each run's first message: 1 plus its failures and the deaths of its consumers. The
+        attempt of the other messages is 1.
         """
 
     @property
@@ -815,9 +814,9 @@ class ConsumeResponse(google.protobuf.message.Message):
         """
 
     @property
-    def together_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
-        """Those of `suspect_runs` that need not be handled alone, whatever their attempt is: no
-        death counts against them, and they have an excuse left (see README.md).
+    def suspect_weights(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Parallel to `suspect_runs`. The suspects that a consumer handles at a time may weigh 64
+        together, and the lightest go first. A missing weight counts as 64.
         """
 
     def __init__(
@@ -846,11 +845,11 @@ class ConsumeResponse(google.protobuf.message.Message):
         timer_keeping: global___TimerKeeping.ValueType = ...,
         can_reply: builtins.bool = ...,
         can_share_timers: builtins.bool = ...,
-        together_runs: collections.abc.Iterable[builtins.int] | None = ...,
         can_refuse: builtins.bool = ...,
         subscription_id: builtins.int = ...,
+        suspect_weights: collections.abc.Iterable[builtins.int] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["can_refuse", b"can_refuse", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "subscription_id", b"subscription_id", "suspect_runs", b"suspect_runs", "timer_keeping", b"timer_keeping", "together_runs", b"together_runs", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["can_refuse", b"can_refuse", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "subscription_id", b"subscription_id", "suspect_runs", b"suspect_runs", "suspect_weights", b"suspect_weights", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 
@@ -1027,9 +1026,8 @@ class CreateSubscriptionRequest(google.protobuf.message.Message):
     """
     retry_for_ms: builtins.int
     """The policy applies when a message has failed for this many milliseconds, and no longer after
-    `max_deliveries` failures. Only crashes of consumers still count for that limit. The pauses are
-    spread at random. 0: off; 2^53 - 1: for ever. A new subscription gets an hour, unless the
-    request names this field or `max_deliveries`.
+    `max_deliveries` failures. The pauses are spread at random. 0: off; 2^53 - 1: for ever. A new
+    subscription gets an hour, unless the request names this field or `max_deliveries`.
     """
     expire_after_ms: builtins.int
     """Retention does not wait for unsettled messages that are older than this, even if their group is

@@ -79,7 +79,7 @@ export class ConsumeResponses {
       runAttempts: delivery.runAttempts,
       runTokenCounters: delivery.runTokenCounters,
       suspectRuns: delivery.suspectRuns,
-      togetherRuns: delivery.togetherRuns,
+      suspectWeights: delivery.suspectWeights,
       quietRuns: delivery.quietRuns,
       stateRuns: delivery.stateRuns,
       states: delivery.states,

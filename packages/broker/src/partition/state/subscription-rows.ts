@@ -30,17 +30,17 @@ export const FLAG_POSTPONED = 128;
 export const FLAG_TIMER_AHEAD = 256;
 /** The postponed task comes again as a whole. Commands use the bit 512. */
 export const FLAG_WHOLE = 1024;
-/** The unit of a count in two bits: deaths of holders that the head is not suspected of. */
-export const ONE_EXCUSE = 2048;
-/** The bits of that count. If both are set, the head has no excuse left. */
-export const FLAGS_OF_EXCUSES: number = 3 * ONE_EXCUSE;
+/** The unit of a count in two bits: suspicions that have ended. They count only as attempts. */
+export const ONE_EARLIER_DEATH = 2048;
+/** The bits of that count. If it is full, further ones count as failures. */
+export const FLAGS_OF_EARLIER_DEATHS: number = 3 * ONE_EARLIER_DEATH;
 
 /** Flags that end with a postponement. */
 export const FLAGS_OF_POSTPONEMENT: number = FLAG_POSTPONED | FLAG_WHOLE;
 
 /** Flags that belong to the head. They are cleared when the head is settled. */
 export const FLAGS_OF_HEAD: number =
-  FLAG_REPLACED | FLAG_SUSPECT | FLAGS_OF_EXCUSES | FLAGS_OF_POSTPONEMENT | FLAG_TIMER_AHEAD;
+  FLAG_REPLACED | FLAG_SUSPECT | FLAGS_OF_EARLIER_DEATHS | FLAGS_OF_POSTPONEMENT | FLAG_TIMER_AHEAD;
 
 /** Flags of a group that no consumer gets. */
 export const FLAGS_BLOCKING: number = FLAG_PARKED | FLAG_PAUSED | FLAG_DEAD_LETTERING;
@@ -53,9 +53,12 @@ export const FLAGS_FAILED: number = FLAG_PARKED | FLAG_DEAD_LETTERING;
 
 /** The failures of one head. */
 export interface Streak {
-  /** The first failure, milliseconds since 1970; 0: the leader could not trust its clock. */
+  /**
+   * The first failure that was no crash, in milliseconds since 1970. 0: there was none, or the
+   * leader could not trust its clock.
+   */
   readonly since: number;
-  /** How many of the failures were crashes or hangs of a consumer, and are not forgiven. */
+  /** Crashes and hangs of consumers in a row, since the one that made the head a suspect. */
   readonly crashes: number;
   /** Milliseconds by which the head was postponed since the first failure. Needs level 11. */
   readonly postponed: number;
@@ -247,7 +250,8 @@ export class SubscriptionRows {
   /** How often the head was delivered without success, as far as that is known. */
   tries(row: number): number {
     const flags = this.flags(row);
-    const deaths = (flags & FLAGS_OF_EXCUSES) / ONE_EXCUSE + ((flags & FLAG_SUSPECT) === 0 ? 0 : 1);
+    const deaths =
+      (flags & FLAGS_OF_EARLIER_DEATHS) / ONE_EARLIER_DEATH + ((flags & FLAG_SUSPECT) === 0 ? 0 : 1);
     return this.failures(row) + deaths;
   }
 

@@ -116,7 +116,7 @@ export function delivery(sequence: number, count: number, counter = 1): Delivery
     runAttempts: [1],
     runTokenCounters: [counter],
     suspectRuns: [],
-    togetherRuns: [],
+    suspectWeights: [],
     quietRuns: 0,
     generation: 1,
     tokenEpoch: 4,

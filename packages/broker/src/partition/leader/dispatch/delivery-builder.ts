@@ -58,16 +58,13 @@ export class DeliveryBuilder {
     return count;
   }
 
-  add(
-    pool: RunPool,
-    run: number,
-    { group, counter, suspect, isTriedTogether }: Lease,
-    attempts: number,
-  ): void {
+  add(pool: RunPool, run: number, { group, counter, suspect, suspectWeight }: Lease, attempts: number): void {
     const draft = this.#draft;
     const count = pool.count[run] as number;
-    if (suspect !== 'no') draft.suspectRuns.push(draft.runLengths.length);
-    if (suspect !== 'no' && isTriedTogether) draft.togetherRuns.push(draft.runLengths.length);
+    if (suspect !== 'no') {
+      draft.suspectRuns.push(draft.runLengths.length);
+      draft.suspectWeights.push(suspectWeight);
+    }
     draft.runLengths.push(count);
     draft.runOffsets.push(pool.offset[run] as number);
     draft.runSequences.push(pool.sequence[run] as number);
@@ -130,7 +127,7 @@ function emptyDelivery(): Draft {
     runAttempts: [],
     runTokenCounters: [],
     suspectRuns: [],
-    togetherRuns: [],
+    suspectWeights: [],
     quietRuns: 0,
     stateRuns: [],
     states: [],

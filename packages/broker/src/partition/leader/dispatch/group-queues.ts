@@ -23,7 +23,7 @@ import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
 import { isAheadCounter, Lease, LeaseDeadlines } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
-import { hasExcuse, isTriedAlone, takesAlone } from './suspects.ts';
+import { roomOf, weightOf } from './suspects.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
 export interface GroupQueuesOptions
@@ -44,7 +44,12 @@ export class GroupQueues {
   readonly ready: ReadyGroups = new ReadyGroups();
   /** Groups that wait for a read through their index. Resumed and returned groups come first. */
   readonly toRead: KeyQueue = new KeyQueue();
-  readonly suspects: SuspectQueue = new SuspectQueue((key) => this.#isTriedAlone(key));
+  readonly suspects: SuspectQueue = new SuspectQueue();
+  /**
+   * How many later messages a dead holder had of each group. One of them may be the cause, so they
+   * come one by one after the suspect. The next death then makes the right one a suspect.
+   */
+  readonly behindSuspects: Map<GroupKey, number> = new Map();
   /** Retrying groups whose pause is over, and that wait for RetryAdmission. */
   readonly dueRetries: DueRetries = new DueRetries();
   /** Retries whose turn came at a consumer that took no more of them. */
@@ -166,14 +171,13 @@ export class GroupQueues {
 
   /**
    * Leases up to `share` groups from `suspects` to the consumer, within the consumer's credit and
-   * its limits of suspects. Then queues the reads of their heads.
+   * its room for suspects. Then queues the reads of their heads.
    */
   grantSuspects(consumer: LeaseHolder, share: number): void {
-    const { clock } = this.#options;
-    if ((this.suspects.length === 0 && !this.suspects.hasLine) || clock.now() < consumer.suspectsFrom) return;
+    if (this.#options.clock.now() < consumer.suspectsFrom) return;
     let left = Math.min(share, consumer.sink.creditMessages);
-    while (left > 0 && consumer.suspects.size < consumer.suspectsMax) {
-      const key = this.suspects.shift(takesAlone(consumer));
+    while (left > 0) {
+      const key = this.suspects.shift(roomOf(consumer));
       if (key === null) return;
       const group = this.createFromRow(key);
       if (group === null) continue;
@@ -324,7 +328,7 @@ export class GroupQueues {
     if (this.delays.get(key) !== undefined) return;
     const group = this.active.get(key);
     if (group !== undefined) this.readOn(group);
-    else if ((flags & FLAG_SUSPECT) !== 0) this.suspects.push(key);
+    else if ((flags & FLAG_SUSPECT) !== 0) this.suspects.push(key, weightOf(rows.row(rows.find(key))));
     else if (!atOnce && this.#needsAdmission(key)) this.dueRetries.push(key, rows.failures(rows.find(key)));
     else this.toRead.push(key);
   }
@@ -374,12 +378,6 @@ export class GroupQueues {
     return progress.rows.isRetryingKey(key);
   }
 
-  #isTriedAlone(key: GroupKey): boolean {
-    const { progress, settings } = this.#options;
-    const row = progress.rows.find(key);
-    return row >= 0 && isTriedAlone(settings(), progress.rows.row(row));
-  }
-
   #isHeldBack(group: ActiveGroup): boolean {
     for (const holdsBack of this.#gates) if (holdsBack(group)) return true;
     return false;
@@ -407,8 +405,10 @@ export class GroupQueues {
     if ((flags & FLAG_SUSPECT) !== 0) {
       lease.suspect = 'given';
       lease.holder.suspects.add(lease);
-      lease.isTriedTogether = hasExcuse(this.#options.settings(), progress.rows.row(progress.rows.find(key)));
-      lease.isTriedAlone = this.#isTriedAlone(key);
+      lease.suspectWeight = weightOf(progress.rows.row(progress.rows.find(key)));
+    } else if (this.behindSuspects.size > 0) {
+      lease.group.singleMessages = Math.max(lease.group.singleMessages, this.behindSuspects.get(key) ?? 0);
+      this.behindSuspects.delete(key);
     }
     // A failed head comes alone, so that an operator can resolve it during the attempt.
     if (progress.rows.retrying > 0 && progress.rows.isRetryingKey(key) && handlesSingly(lease.holder))

@@ -31,7 +31,6 @@ export abstract class LeaseHolder {
   readonly pace: Pace = new Pace();
   /** The consumer's leases of groups whose head is a suspect. */
   readonly suspects: Set<Lease> = new Set();
-  suspectsMax = 1;
   /** The consumer gets no suspects before this time, in monotonic milliseconds. */
   suspectsFrom = 0;
   /** True if a lease of this consumer expired and the consumer has sent nothing since. */

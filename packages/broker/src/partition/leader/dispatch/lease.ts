@@ -21,10 +21,8 @@ export class Lease {
   after: Lease | null = null;
   /** `given`: the head is a suspect, and is delivered alone. `begun`: its handler has started. */
   suspect: 'no' | 'given' | 'begun' = 'no';
-  /** True if its holder may try the suspect beside others, although it has failed before. */
-  isTriedTogether = false;
-  /** True if its holder tries the suspect apart from all others. */
-  isTriedAlone = false;
+  /** How much of its holder's room for suspects the head takes. */
+  suspectWeight = 0;
   /** When the head, which comes alone, was first postponed; milliseconds of `delayTime`. */
   aloneSince: number | null = null;
   /** True if the group is paused. The holder can settle its messages, but gets no more. */

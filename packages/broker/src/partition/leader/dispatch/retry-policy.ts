@@ -7,22 +7,19 @@ import type { Streak } from '../../state/subscription-rows.ts';
 
 /** The count of failures stops here, so that the attempt fits a signed 32-bit number. */
 export const FAILURES_MAX = 2_000_000_000;
-/** One crash proves nothing, because another suspect might have been the cause. */
-export const CRASHES_MIN = 2;
 
-/** A failure of a head. The count and the streak include it. */
+/** A failure of a head that its consumer has survived. The count and the streak include it. */
 interface Failure {
   readonly failures: number;
   readonly streak: Streak;
-  readonly isCrash: boolean;
 }
 
-/** Adds a failure to a streak. It keeps no time that only a wrong clock can have given. */
-export function extendStreak(clock: Time, before: Streak | undefined, isCrash: boolean): Streak {
-  const crashes = (before?.crashes ?? 0) + (isCrash ? 1 : 0);
-  const { since = 0, postponed = 0 } = before ?? {};
-  const beginsNow = canStamp(clock) && (since === 0 || isFuture(clock, since));
-  return beginsNow ? { since: clock.wallTime(), crashes, postponed: 0 } : { since, crashes, postponed };
+export const NO_STREAK: Streak = { since: 0, crashes: 0, postponed: 0 };
+
+/** Starts the time for retries, unless it runs. It keeps no time that only a wrong clock can have given. */
+export function startStreak(clock: Time, before: Streak): Streak {
+  const beginsNow = canStamp(clock) && (before.since === 0 || isFuture(clock, before.since));
+  return beginsNow ? { ...NO_STREAK, since: clock.wallTime() } : before;
 }
 
 /** Milliseconds until the time for retries is over. Postponed time does not count. */
@@ -30,20 +27,14 @@ export function retryTimeLeft(clock: Time, retryFor: number, { since, postponed 
   return Math.min(retryFor, since - timeAgo(clock, retryFor + postponed));
 }
 
-/** After so many crashes, the poison policy applies. */
-export const crashesMax = ({ maxDeliveries }: SubscriptionSettings): number =>
-  Math.max(maxDeliveries, CRASHES_MIN);
-
 /** True if the poison policy applies after this failure. */
 export function isLastFailure(
   clock: Time,
   settings: SubscriptionSettings,
-  { failures, streak, isCrash }: Failure,
+  { failures, streak }: Failure,
 ): boolean {
   const { maxDeliveries, retryForMilliseconds } = settings;
-  const countMax = isCrash ? crashesMax(settings) : Math.max(maxDeliveries, 1);
-  if (!retryForMilliseconds) return failures >= countMax;
-  if (isCrash && streak.crashes >= countMax) return true;
+  if (!retryForMilliseconds) return failures >= maxDeliveries;
   if (retryForMilliseconds === RETRY_FOREVER || streak.since === 0) return false;
   return retryTimeLeft(clock, retryForMilliseconds, streak) <= 0;
 }

@@ -25,7 +25,7 @@ import {
   FLAG_POSTPONED,
   FLAG_SUSPECT,
   FLAG_WHOLE,
-  FLAGS_OF_EXCUSES,
+  FLAGS_OF_EARLIER_DEATHS,
 } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -33,9 +33,9 @@ import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
 import type { Lease } from './lease.ts';
 import type { LeaseHolder } from './lease-holder.ts';
-import { extendStreak, FAILURES_MAX, isLastFailure, pauseAfter } from './retry-policy.ts';
+import { FAILURES_MAX, isLastFailure, NO_STREAK, pauseAfter, startStreak } from './retry-policy.ts';
 import { storedReplies } from './step-replies.ts';
-import { afterSurvival } from './suspects.ts';
+import { afterSurvival, DEATHS_MAX, deathsOf } from './suspects.ts';
 import type { TimerTurns } from './timers/timer-turns.ts';
 import type { UncommittedProgress } from './uncommitted-progress.ts';
 
@@ -151,15 +151,18 @@ export class Settlements {
       return;
     }
     const row = progress.rowOf(key);
-    const elapsed = lease === null ? 0 : clock.now() - lease.progressAt;
-    const before = isCrash ? rows.row(row) : afterSurvival(settings(), rows.row(row), elapsed);
+    const before = isCrash ? rows.row(row) : afterSurvival(rows.row(row));
     rows.setFlags(row, before.flags);
     const failures = Math.min(before.failures + 1, FAILURES_MAX);
-    const streak = extendStreak(clock, before.streak, isCrash);
+    const earlier = before.streak ?? NO_STREAK;
+    const streak = isCrash ? { ...earlier, crashes: earlier.crashes + 1 } : startStreak(clock, earlier);
     rows.streaks.set(key, streak);
     rows.details.set(key, { reason: cutText(reason, limits.reasonBytesMax), time: clock.wallTime() });
     progress.touch(key);
-    if (atOnce || isLastFailure(clock, settings(), { failures, streak, isCrash })) {
+    const isLast = isCrash
+      ? deathsOf({ ...before, streak }) >= DEATHS_MAX
+      : isLastFailure(clock, settings(), { failures, streak });
+    if (atOnce || isLast) {
       const flag = poisonPolicy === POLICY_SKIP ? FLAG_DEAD_LETTERING : FLAG_PARKED;
       rows.setFailures(row, failures, 0);
       rows.setFlags(row, rows.flags(row) | flag);
@@ -173,10 +176,8 @@ export class Settlements {
   }
 
   /**
-   * Ends a lease whose holder died or hung before it settled the head. Normally the head becomes a
-   * suspect. If the holder was already handling the head as a suspect, the head counts a failure
-   * instead. If that is the head's first failure, the group is neither parked nor dead-lettered,
-   * because another suspect might have been the cause.
+   * Ends a lease whose holder died or hung before it settled the head. The head becomes a suspect.
+   * If it is one already, the death counts only if its handler had begun.
    */
   abandon({ group, suspect }: Lease, reason: string): void {
     const { groups, progress } = this.#options;
@@ -185,6 +186,8 @@ export class Settlements {
       this.#fail(group, reason, this.#backoff(key), false, true);
       return;
     }
+    const later = Math.max(group.inFlightMessages, group.singleMessages) - 1;
+    if (suspect === 'no' && later > 0) groups.behindSuspects.set(key, later);
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
     progress.rows.setFlags(row, progress.rows.flags(row) | FLAG_SUSPECT);
@@ -339,9 +342,8 @@ export class Settlements {
   }
 
   /**
-   * Ends the lease and delays the group. The suspicion and the run of failures end, unless the
-   * holder asks to keep them. The failures also stay if it has postponed a suspect without handling
-   * it.
+   * Ends the lease and delays the group. The failures end, unless the holder asks to keep them, or
+   * has postponed a suspect without handling it.
    */
   #postpone(group: ActiveGroup, { kind, milliseconds, reason }: Settlement): null {
     const { groups, progress, clock, limits } = this.#options;
@@ -359,7 +361,8 @@ export class Settlements {
     // The failure of a whole task does not count, so the next attempt must not be one again.
     if (mayStayAlone && (group.singleMessages > 0 || (wantsTask && isSuspected)))
       groups.split.set(key, aloneSince);
-    const cleared = mayStayAlone ? 0 : FLAG_SUSPECT | FLAGS_OF_EXCUSES;
+    if (!(isUnhandled && asksToKeep)) rows.setRow(row, afterSurvival(rows.row(row)));
+    const cleared = mayStayAlone ? 0 : FLAGS_OF_EARLIER_DEATHS;
     rows.setFlags(row, (rows.flags(row) & ~cleared) | FLAG_POSTPONED);
     const keepsFailures = isUnhandled || asksToKeep;
     if (postponesWhole(kind) && this.#options.settings().steps)

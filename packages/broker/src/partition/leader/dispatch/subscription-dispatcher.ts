@@ -338,6 +338,7 @@ export class SubscriptionDispatcher {
     const isPaused = (row.flags & FLAG_PAUSED) !== 0;
     if (restarts) groups.delays.cancel(key);
     if (restarts) groups.split.delete(key);
+    if (restarts) groups.behindSuspects.delete(key);
     // A resumed lease that has not found its messages has no position from which to read on.
     const isOver = restarts || group?.located === false;
     if (lease !== null && isOver) groups.tellLost(lease, restarts ? 'GROUP_REWOUND' : 'LEASE_EXPIRED');

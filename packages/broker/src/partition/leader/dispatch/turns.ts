@@ -37,6 +37,7 @@ export class Turns {
   readonly #builder = new DeliveryBuilder();
   /** Selects the consumer that is served next, round-robin. */
   #next = 0;
+  #firstForSuspects = 0;
   /** How many more retries the current delivery may have. */
   #retriesLeft = 0;
 
@@ -54,17 +55,14 @@ export class Turns {
     const isRetryWanted = declined.size > 0 && consumers.some((one) => this.#retriesFor(one) > 0);
     const available = (): number => ready.length + (isRetryWanted ? declined.size : 0);
     let delivered = false;
-    // If the line kept the loop below going, each round would begin with the same consumer.
-    if (suspects.hasLine) for (const one of consumers) if (one.hasCredit) this.#groups.grantSuspects(one, 1);
-    if (available() + suspects.length > 0) {
+    if (suspects.length > 0) this.#grantSuspects(consumers.filter(({ hasCredit }) => hasCredit));
+    if (available() > 0) {
       let willing = 0;
       for (const consumer of consumers) if (consumer.hasCredit) willing++;
       const share = Math.ceil(available() / Math.max(1, willing));
-      const suspectsShare = Math.ceil(suspects.length / Math.max(1, willing));
-      for (let left = consumers.length; left > 0 && available() + suspects.length > 0; left--) {
+      for (let left = consumers.length; left > 0 && available() > 0; left--) {
         const consumer = consumers[this.#next++ % consumers.length];
         if (consumer?.hasCredit !== true) continue;
-        this.#groups.grantSuspects(consumer, suspectsShare);
         if (this.#deliver(consumer, Math.max(share, consumer.pace.groups))) delivered = true;
       }
     }
@@ -73,6 +71,14 @@ export class Turns {
       else if (consumer.hasCredit && this.#deliver(consumer, 0)) delivered = true;
     }
     return this.#useReserves(consumers) || delivered;
+  }
+
+  /** The consumers share the suspects evenly. Each round begins with another one. */
+  #grantSuspects(willing: readonly LeaseHolder[]): void {
+    const share = Math.ceil(this.#groups.suspects.length / willing.length);
+    const first = this.#firstForSuspects++;
+    for (let at = 0; at < willing.length; at++)
+      this.#groups.grantSuspects(willing[(first + at) % willing.length] as LeaseHolder, share);
   }
 
   /**

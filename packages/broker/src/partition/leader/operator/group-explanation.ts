@@ -19,12 +19,13 @@ import { type GroupKey, UNGROUPED_KEY } from '../../state/group-key.ts';
 import {
   FLAG_POSTPONED,
   FLAG_REPLACED,
+  FLAG_SUSPECT,
   FLAGS_WAITING,
   type Row,
-  type Streak,
 } from '../../state/subscription-rows.ts';
-import { crashesMax, retryTimeLeft } from '../dispatch/retry-policy.ts';
+import { retryTimeLeft } from '../dispatch/retry-policy.ts';
 import type { SubscriptionDispatcher } from '../dispatch/subscription-dispatcher.ts';
+import { DEATHS_MAX, deathsOf } from '../dispatch/suspects.ts';
 import { orElse } from '../term/refusals.ts';
 import { standingTag } from './group-etag.ts';
 import { isHeadGone, pauseReasonOf, standingOf, stateOf } from './group-standing.ts';
@@ -70,10 +71,7 @@ export async function explain(
   const lease = state === GROUP_STATE_HELD ? (group?.lease ?? null) : null;
   const blocked =
     state === GROUP_STATE_PARKED || state === GROUP_STATE_PAUSED || state === GROUP_STATE_DEAD_LETTERING;
-  const outlook =
-    blocked || failingSinceMs === 0 || row.streak === undefined
-      ? next
-      : `${next} ${endOfRetries(dispatcher, row.streak)}${crashNote(dispatcher, row)}`;
+  const outlook = blocked ? next : `${next}${endOfRetries(dispatcher, row)}${crashNote(row)}`;
   return {
     standing: standingTag(dispatcher, key, row),
     routeEpoch: row.routeEpoch,
@@ -98,31 +96,31 @@ export async function explain(
 }
 
 function nextOfGroup(dispatcher: SubscriptionDispatcher, key: GroupKey, state: number): string {
-  const { consumers, groups, timers } = dispatcher;
+  const { consumers, groups, progress, timers } = dispatcher;
   if (state === GROUP_STATE_HELD && groups.active.get(key)?.lease?.awaitsTrial) return NEXT_IF_SUSPECT;
   if (state !== GROUP_STATE_READY) return nextOf(dispatcher, state);
   if (timers?.waits(key) === true) return NEXT_IF_TIMER_IS_DUE;
-  if (consumers.length > 0 && !groups.active.has(key) && groups.suspects.isInLine(key))
-    return NEXT_IF_SUSPECT;
+  if (consumers.length > 0 && (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0) return NEXT_IF_SUSPECT;
   const waitsAsRetry = groups.active.has(key) ? groups.declined.has(key) : groups.dueRetries.has(key);
   if (consumers.length > 0 && waitsAsRetry) return NEXT_IF_MANY_RETRY;
   return nextOf(dispatcher, GROUP_STATE_READY);
 }
 
-function endOfRetries({ clock, settings }: SubscriptionDispatcher, streak: Streak): string {
+function endOfRetries({ clock, settings }: SubscriptionDispatcher, { streak }: Row): string {
   const { poisonPolicy, retryForMilliseconds = 0 } = settings();
-  if (retryForMilliseconds === RETRY_FOREVER) return 'The retries have no time limit.';
+  if (retryForMilliseconds === 0 || !streak?.since) return '';
+  if (retryForMilliseconds === RETRY_FOREVER) return ' The retries have no time limit.';
   const left = retryTimeLeft(clock, retryForMilliseconds, streak);
   const result =
     poisonPolicy === POISON_POLICY_SKIP ? 'it goes to the dead-letter topic' : 'the group is parked';
-  return `If the message ${left > 0 ? `still fails in ${about(left)}` : 'fails again'}, ${result}.`;
+  return ` If the message ${left > 0 ? `still fails in ${about(left)}` : 'fails again'}, ${result}.`;
 }
 
 /** Crashes have their own limit, so the time of the retries would mislead. */
-function crashNote({ settings }: SubscriptionDispatcher, { streak }: Row): string {
-  if (!streak?.crashes) return '';
-  const left = Math.max(1, crashesMax(settings()) - streak.crashes);
-  return ` Crashes or hangs of its consumer that count against it: ${streak.crashes}. After ${left} more, the retries end.`;
+function crashNote(row: Row): string {
+  const deaths = deathsOf(row);
+  if (deaths === 0) return '';
+  return ` Crashes or hangs of its consumer in a row: ${deaths}. After ${Math.max(1, DEATHS_MAX - deaths)} more, the retries end.`;
 }
 
 /** The message that consumers get as the group's head. It is empty if it can't be read now. */

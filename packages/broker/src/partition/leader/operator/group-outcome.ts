@@ -17,7 +17,7 @@ import {
   FLAG_REWOUND,
   FLAG_TIMER_AHEAD,
   FLAGS_BLOCKING,
-  FLAGS_OF_EXCUSES,
+  FLAGS_OF_EARLIER_DEATHS,
   FLAGS_OF_HEAD,
   FLAGS_OF_POSTPONEMENT,
   type Row,
@@ -293,7 +293,7 @@ const notParked = (message: string): RefusalError => new RefusalError('GROUP_NOT
 /** See {@link isResolution}. A pause stays. */
 function resolution(operation: Operation, action: ResolvingAction, before: Row): Outcome {
   const head = operation.seen?.head ?? null;
-  const flags = before.flags & ~(FLAG_PARKED | FLAGS_OF_EXCUSES | FLAGS_OF_POSTPONEMENT);
+  const flags = before.flags & ~(FLAG_PARKED | FLAGS_OF_EARLIER_DEATHS | FLAGS_OF_POSTPONEMENT);
   const again = { failures: 0, delay: 0 };
   // Retention removed the head. The next message has not failed, so it is delivered.
   const isGone = isHeadGone(operation.key, before, head, operation.dispatcher.state.lowWatermark);

@@ -38,7 +38,7 @@ export interface Delivered {
   readonly epoch: number;
   readonly counter: number;
   readonly suspect: boolean;
-  readonly together: boolean;
+  readonly weight: number;
 }
 
 export class FakeConsumer implements ConsumerSink {
@@ -112,7 +112,7 @@ export class FakeConsumer implements ConsumerSink {
           epoch: delivery.tokenEpoch,
           counter: delivery.runTokenCounters[run] ?? 0,
           suspect: delivery.suspectRuns.includes(run),
-          together: delivery.togetherRuns.includes(run),
+          weight: delivery.suspectWeights[delivery.suspectRuns.indexOf(run)] ?? 0,
         });
       }
     });

@@ -154,7 +154,7 @@ describe('a postponed group', () => {
     expect(one.open.map(({ suspect }) => suspect)).toEqual([true]);
     await postpone();
     await pass(setup, HOUR);
-    expect(one.open.map(({ suspect }) => suspect)).toEqual([false, false]);
+    expect(one.open.map(({ suspect }) => suspect)).toEqual([false]);
   });
 
   it.each(['busy', ''])('keeps its second delay and the reason %j at the next leader', async (why) => {

@@ -125,30 +125,29 @@ it('counts from now if a wrong clock has stamped the first failure', async () =>
   expect(failingSinceMs).toBe(at);
 });
 
-it('counts only crashes for maxDeliveries, also through a restart', async () => {
+it('counts crashes in a row whatever failed before, also through a restart', async () => {
   const { setup, attempt } = await setUp(RETRY_FOREVER);
   for (let left = 3; left > 0; left--) await attempt();
   // The first crash only makes the head a suspect.
   await attempt('crash');
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 4 });
   await restart(setup);
-  expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 5 });
+  for (let left = 2; left > 0; left--) await attempt('crash');
+  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 7 });
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
 });
 
 it('explains that crashes end the retries before their time', async () => {
   const { attempt } = await setUp(HOUR);
   await attempt('crash');
-  expect((await attempt('crash')).next).toContain('count against it: 1. After 1 more, the retries end');
+  expect((await attempt('crash')).next).toContain('in a row: 2. After 4 more, the retries end');
 });
 
-it('counts the crashes between postponements that keep the failures, and only those', async () => {
+it('forgets the crashes at a postponement that keeps the failures', async () => {
   const { attempt } = await setUp(RETRY_FOREVER);
-  await attempt('crash');
-  for (let left = 3; left > 0; left--) expect(await attempt('rate limit')).toMatchObject({ failures: 0 });
-  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_DELAYED, failures: 1 });
-  await attempt('rate limit');
-  expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
+  for (let left = 5; left > 0; left--) await attempt('crash');
+  expect(await attempt('rate limit')).toMatchObject({ failures: 4 });
+  expect((await attempt('crash')).next).toContain('in a row: 1.');
 });
 
 it('stores the streak of a failure also without a time of retries', async () => {

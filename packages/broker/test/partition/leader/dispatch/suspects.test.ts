@@ -91,7 +91,7 @@ describe('a message that kills its consumers', () => {
     expect(setup.partition.state.subscriptions.get(1)).toMatchObject({ done: GROUPS.length - 1 });
   });
 
-  it('is found also by consumers that announce nothing, after more deaths', async () => {
+  it('is found also by consumers that announce nothing', async () => {
     const setup = await subscribed();
     await produce(setup, GROUPS.map((group) => `${group}1`).join(' '));
     let deaths = 0;
@@ -107,17 +107,16 @@ describe('a message that kills its consumers', () => {
         await pass(setup, 1_000);
       }
       await die(setup, one);
-      expect(failures(setup).filter((group) => group !== 'k')).toEqual([]);
     }
     expect(parked(setup)).toEqual(['k']);
-    expect(deaths).toBeGreaterThan(6);
+    expect(deaths).toBe(6);
   });
 
   it('stays the only one to be blamed when leaders change between the deaths', async () => {
     const setup = await subscribed({ maxDeliveries: 2 });
     await produce(setup, 'a1 k1 b1');
     await die(setup, await consumer(setup, 'first'));
-    for (const name of ['second', 'third']) {
+    for (const name of ['second', 'third', 'fourth', 'fifth', 'sixth']) {
       await nextLeader(setup);
       await pass(setup, GONE_MILLISECONDS);
       const one = await consumer(setup, name);
@@ -130,32 +129,40 @@ describe('a message that kills its consumers', () => {
   });
 });
 
-describe('suspects that are tried together', () => {
-  it.each([1, 2, 5])(
-    'count one failure each and are not parked by it, with %i deliveries at most',
-    async (maxDeliveries) => {
-      const setup = await subscribed({ maxDeliveries });
-      await produce(setup, 'a1 b1 c1 k1');
-      await die(setup, await consumer(setup, 'first'));
-      const second = await consumer(setup, 'second');
-      expect(second.all).toHaveLength(4);
-      for (const message of second.all) second.begin(message);
-      await die(setup, second);
-      expect([failures(setup), parked(setup)]).toEqual([['a', 'b', 'c', 'k'], []]);
-      for (let deaths = 2; parked(setup).length === 0; deaths++) {
-        expect(deaths).toBeLessThanOrEqual(Math.max(2, maxDeliveries));
-        const one = await consumer(setup, `process-${deaths}`);
-        while (!(await handle(setup, one, 'k'))) await pass(setup, 1_000);
-        await die(setup, one);
-      }
-      expect(parked(setup)).toEqual(['k']);
-    },
-  );
+describe('jobs that outlast each consumer', () => {
+  it.each([
+    { maxDeliveries: 1 },
+    { maxDeliveries: 100 },
+    { retryForMilliseconds: 1 },
+    { retryForMilliseconds: RETRY_FOREVER },
+  ])('run 64, 16, 4, 1 and 1 at once, and park at the sixth death: %o', async (settings) => {
+    const setup = await subscribed({ ...settings, backoffMaxMilliseconds: 1_000 });
+    await produce(setup, GROUPS.map((group) => `${group}1`).join(' '));
+    await die(setup, await consumer(setup, 'first'));
+    const most = new Map<number, number>();
+    const deaths = new Map(GROUPS.map((group) => [group, 1]));
+    for (let round = 0; parked(setup).length === 0; round++) {
+      await pass(setup, 1_000);
+      const one = await consumer(setup, `process-${round}`);
+      expect(one.open.reduce((sum, { weight }) => sum + weight, 0)).toBeLessThanOrEqual(64);
+      const counts = one.open.map((message) => deaths.get(groupOf(message)) as number);
+      expect(Math.min(...counts)).toBe(Math.min(...deaths.values()));
+      for (const count of counts)
+        most.set(count, Math.max(most.get(count) ?? 0, counts.filter((other) => other === count).length));
+      one.open.forEach((message, at) => {
+        one.begin(message);
+        deaths.set(groupOf(message), (counts[at] as number) + 1);
+      });
+      await die(setup, one);
+    }
+    expect([...most.values()]).toEqual([GROUPS.length, 16, 4, 1, 1]);
+    expect(parked(setup).map((group) => deaths.get(group))).toEqual([6]);
+  });
 });
 
 describe('a head whose consumer survives its failure', () => {
   /** Each attempt has a new consumer, and a leader that knows only what is stored. */
-  async function attempts(ends: string, retryForMilliseconds = RETRY_FOREVER): Promise<string> {
+  async function attempts(ends: string, retryForMilliseconds: number): Promise<string> {
     const settings = { maxDeliveries: 100, retryForMilliseconds };
     const setup = await subscribed(settings);
     await produce(setup, 'a1');
@@ -165,36 +172,46 @@ describe('a head whose consumer survives its failure', () => {
       await pass(setup, 30_000);
       const one = await consumer(setup, `process-${seen.length}`);
       const [head] = one.open;
-      seen.push(`${head.attempts}${head.together ? '?' : head.suspect ? '!' : ''}`);
+      seen.push(`${head.attempts}${head.suspect ? `/${head.weight}` : ''}`);
       if (head.suspect) one.begin(head);
-      if (end === 'hang') await pass(setup, 1_000);
-      if (end === 'fail' || end === 'hang') one.nack(head, 10_000);
+      if (end === 'fail') one.nack(head, 10_000);
       if (end === 'postpone') one.postpone(head, 10_000);
+      if (end === 'wait') one.postpone(head, 10_000, '', true);
       await progress(setup);
       await die(setup, one);
     }
     return seen.join(' ');
   }
 
-  // A number is an attempt. "?" marks a suspect that is tried together, and "!" any other.
+  // Each item is an attempt. A suspect has its weight after it.
   it.each([
-    ['is no suspect any more', 'die fail fail fail', '1 2? 3 4'],
-    ['is tried together until it counts a crash', 'fail die die die', '1 2 3? 4!'],
-    ['is excused three times', 'die fail die fail die fail die fail die', '1 2? 3 4? 5 6? 7 8! 9!'],
-    ['stays a suspect once it has counted a crash', 'die die fail fail', '1 2? 3! 4!'],
+    ['is no suspect any more', 'die fail fail fail', '1 2/1 3 4'],
+    ['has its deaths counted after any failures', 'fail die die die', '1 2 3/1 4/4'],
     [
-      'is forgiven a crash at its eighth failure',
-      `die die${' hang'.repeat(8)}`,
-      '1 2? 3! 4! 5! 6! 7! 8! 9! 10',
+      'counts its deaths from 0',
+      'die die die die die fail die die die',
+      '1 2/1 3/4 4/16 5/64 6/64 7 8/1 9/4',
     ],
-    ['is not forgiven if it fails at once', `die die${' fail'.repeat(8)}`, '1 2? 3! 4! 5! 6! 7! 8! 9! 10!'],
-    ['starts afresh after a postponement', 'die fail postpone die fail', '1 2? 3 1 2?'],
+    ['numbers all its attempts', 'die fail '.repeat(5).trim(), '1 2/1 3 4/1 5 6/1 7 8/1 9 10/1'],
+    ['is no suspect after a postponement', 'die die wait die die', '1 2/1 3/4 3 4/1'],
+    ['starts afresh after one that drops the failures', 'die fail postpone die fail', '1 2/1 3 1 2/1'],
   ])('%s', async (_, ends, expected) => {
-    expect(await attempts(ends)).toBe(expected);
+    expect([await attempts(ends, RETRY_FOREVER), await attempts(ends, 0)]).toEqual([expected, expected]);
   });
 
-  it('stays a suspect without retryFor', async () => {
-    expect(await attempts('fail die fail fail', 0)).toBe('1 2 3! 4!');
+  it('has the whole time for retries, however long ago its consumers died', async () => {
+    const setup = await subscribed({ retryForMilliseconds: 10_000 });
+    await produce(setup, 'a1');
+    for (const name of ['first', 'second']) {
+      const one = await consumer(setup, name);
+      one.begin(one.open[0]);
+      await die(setup, one);
+    }
+    await pass(setup, 20_000);
+    const last = await consumer(setup, 'last');
+    last.nack(last.open[0], 0);
+    await progress(setup);
+    expect([failures(setup), parked(setup)]).toEqual([['a'], []]);
   });
 });
 
@@ -221,11 +238,22 @@ describe('a group that was handed out to a consumer', () => {
     expect(two.all).toMatchObject([{ content: 'a:1', attempts: 2, suspect: true }]);
     two.ackAll();
     await pass(setup, 10);
-    expect(two.contents()).toEqual(['a:1', 'a:2', 'a:3']);
-    expect(two.open.map(({ suspect, attempts }) => [suspect, attempts])).toEqual([
-      [false, 1],
-      [false, 1],
-    ]);
+    expect(two.open).toMatchObject([{ content: 'a:2', attempts: 1, suspect: false }]);
+  });
+
+  it('that died gives the messages that were in flight one by one, because any may be the cause', async () => {
+    const setup = await subscribed();
+    await produce(setup, 'a1 a2 a3');
+    await die(setup, await consumer(setup, 'one'));
+    await produce(setup, 'a4 a5');
+    const two = await consumer(setup, 'two');
+    const portions: string[] = [];
+    while (two.open.length > 0) {
+      portions.push(two.open.map(({ content }) => content).join(' '));
+      two.ackAll();
+      await pass(setup, 10);
+    }
+    expect(portions).toEqual(['a:1', 'a:2', 'a:3', 'a:4 a:5']);
   });
 
   it('that left in order, or lost its stream and resumed, is no suspect', async () => {
@@ -286,28 +314,30 @@ describe('a group that was handed out to a consumer', () => {
   });
 });
 
-/** Makes five suspects that are tried alone, and `x`, which is tried for the first time. */
+/** Gives five groups four deaths, and `x` one. */
 async function lineUp(): Promise<Setup> {
   const setup = await subscribed();
   await produce(setup, 'a1 b1 c1 d1 e1');
   await die(setup, await consumer(setup, 'first'));
-  const second = await consumer(setup, 'second');
-  for (const message of second.open) second.begin(message);
-  await turn(setup);
+  for (let round = 0; [...'abcde'].some((group) => rowOf(setup, group)?.failures !== 3); round++) {
+    const one = await consumer(setup, `process-${round}`);
+    for (const message of one.open) if (message.weight < 64) one.begin(message);
+    await die(setup, one);
+    await pass(setup, 10_000);
+  }
   await produce(setup, 'x1');
-  await die(setup, second);
-  await pass(setup, GONE_MILLISECONDS);
+  await die(setup, await consumer(setup, 'last'));
   return setup;
 }
 
-it('serves the consumers in turn while suspects wait in line', async () => {
+it('serves the consumers in turn while suspects wait for room', async () => {
   const setup = await lineUp();
   const both = [await consumer(setup, 'one'), await consumer(setup, 'two')];
   for (const group of 'klmnopqrstuv') await produce(setup, `${group}1`);
   expect(both.map(({ all }) => all.filter(({ suspect }) => !suspect).length)).toEqual([6, 6]);
 });
 
-it("takes a suspect out of the line after an operator's retry", async () => {
+it("tries a suspect beside others after an operator's retry", async () => {
   const setup = await lineUp();
   const one = await consumer(setup, 'one');
   const waiting = [...'abcde'].findLast((group) => !one.all.map(groupOf).includes(group)) as string;
@@ -320,19 +350,14 @@ it("takes a suspect out of the line after an operator's retry", async () => {
   expect(one.all.map(groupOf)).toContain(waiting);
 });
 
-it('gives a consumer two suspects that are tried alone, in turn, and other suspects beside them', async () => {
+it('gives the suspects with fewer deaths first, and the others to consumers that have room', async () => {
   const setup = await lineUp();
-  await produce(setup, 'y1');
-  await die(setup, await consumer(setup, 'third'));
-  const fourth = await consumer(setup, 'fourth');
-  const alone = (one: FakeConsumer) => one.open.filter(({ attempts }) => attempts > 2);
-  const others = fourth.open.filter(({ attempts }) => attempts === 2);
-  expect([alone(fourth).length, others.map(groupOf).sort()]).toEqual([2, ['x', 'y']]);
-  const fifth = await consumer(setup, 'fifth');
-  expect(alone(fifth)).toHaveLength(2);
-  fifth.ack(alone(fifth)[0]);
+  const [one, two] = [await consumer(setup, 'one'), await consumer(setup, 'two')];
+  const weights = () => [one, two].map(({ open }) => open.map(({ weight }) => weight));
+  expect(weights()).toEqual([[1], [64]]);
+  one.ackAll();
   await pass(setup, 10);
-  expect(new Set([...fourth.all, ...fifth.all].map(groupOf))).toEqual(new Set('abcdexy'));
+  expect(weights()).toEqual([[64], [64]]);
 });
 
 describe('a suspect whose holder has no credit left when the suspect is read', () => {

@@ -137,9 +137,9 @@ public final class SubscriptionSettings {
 
   /**
    * The policy applies when a message has failed for this long, and no longer after {@code
-   * maxDeliveries} failures. Only crashes of consumers still count for that limit. The pauses are
-   * spread at random. 0: off; {@link Admin#FOREVER}: for ever. A new subscription gets an hour,
-   * unless the request names this field or {@code maxDeliveries}.
+   * maxDeliveries} failures. The pauses are spread at random. 0: off; {@link Admin#FOREVER}: for
+   * ever. A new subscription gets an hour, unless the request names this field or {@code
+   * maxDeliveries}.
    */
   public SubscriptionSettings retryFor(Duration value) {
     wire.setRetryForMs(WireValues.millisOrForever(value));
