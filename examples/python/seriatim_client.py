@@ -271,7 +271,7 @@ class _Session:
         resuming = self._lease is not None
         fields = self._lease.resume_fields() if resuming else {}
         opening = sub.ConsumeOpen(session=self._id, **self._worker.names, **fields)
-        self._stream = stream = _Stream(self._worker.stubs[address], self._worker.credentials.metadata)
+        self._stream = stream = _Stream(self._worker, address)
         stream.send(sub.ConsumeRequest(open=opening, credit_messages=int(not resuming), credit_bytes=1 << 20))
         if resuming:
             if self._resume() and self._settle():
@@ -348,13 +348,15 @@ class _Session:
 class _Stream:
     """A Consume stream whose reader never waits longer than a tick."""
 
-    def __init__(self, stub, metadata):
+    def __init__(self, worker, address):
         self._requests, self._responses, self._rows = queue.Queue(), queue.Queue(), 0
-        self._call = stub.Consume(iter(self._requests.get, None), metadata=metadata)
+        self._stopping, metadata = worker.stopping, worker.credentials.metadata
+        self._call = worker.stubs[address].Consume(iter(self._requests.get, None), metadata=metadata)
         self._reader = _start(self._read)
 
     def send(self, request):
         """Returns the number of the last settlement."""
+        request.closing = self._stopping.is_set()  # From then on, a kill counts against no message.
         self._rows += len(request.settle_kinds)
         self._requests.put(request)
         return self._rows
