@@ -4,6 +4,7 @@ import { count } from '@seriatim/protocol/words';
 import type { ComponentChildren } from 'preact';
 import { call, type Json } from './api.ts';
 import { byName, decoded, indented, visible, visibleName } from './bytes.ts';
+import { askToCancelMessages } from './cancel-messages.tsx';
 import { Head } from './cause-row.tsx';
 import { isPartial } from './coverage.ts';
 import { ActorFields, question, who } from './dialog.tsx';
@@ -95,6 +96,16 @@ export function Standing({
             ask={(resolution) => askForGroup(place, found, resolution, isRetrying && !waits)}
           />
         )}
+        {(state === 'leased' || !isResolvable) && found.lastSequence > found.settledSequence && (
+          <GuardedButton
+            needs={['consume', 'resolve']}
+            topic={topic}
+            class="risky"
+            onClick={() => askToCancelMessages(place, found)}
+          >
+            Cancel messages …
+          </GuardedButton>
+        )}
         {isBlocked && (
           <GuardedButton
             needs={['resolve']}
@@ -180,7 +191,7 @@ export const Details = ({ route, found }: { route: Route | undefined; found: Exp
       <p class="muted">Memory: {found.memory?.why ?? <UnknownValue />}</p>
       <p class="muted">
         A settled message is not delivered again. A consumer has handled it, or it was left out: by an
-        operator, as a dead letter, by retention, or because the subscription starts after it.
+        operator or a cancel, as a dead letter, by retention, or because the subscription starts after it.
       </p>
     </section>
     {found.steps && <Steps {...found.steps} />}

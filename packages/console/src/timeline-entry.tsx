@@ -24,6 +24,7 @@ const ACTIONS: Readonly<Record<string, string>> = {
   'resolve-retry': 'Retried by an operator',
   'resolve-skip': 'Skipped by an operator',
   'resolve-discard': 'Discarded by an operator',
+  cancel: 'Cancelled',
   'resolve-replace': 'Replaced by an operator',
   'set-state': 'State set by an operator',
   'cancel-timer': 'Timer cancelled by an operator',

@@ -340,3 +340,23 @@ test('shows a long value to its end, and downloads the exact bytes of any value'
   const { name, bytes } = await download(1);
   expect([name, bytes.equals(binary)]).toEqual(['___a-2.bin', true]);
 });
+
+test('cancels the job that runs, with the right consume', async () => {
+  const send = await topicOf('exports');
+  await nodes.admin.subscriptions.create({ topic: 'exports', name: 'workers' });
+  await send('ann', 'long', 'short');
+  const consumer = nodes.cluster.consumer({ topic: 'exports', subscription: 'workers' });
+  onTestFinished(() => consumer.close());
+  const ends: string[] = [];
+  void consumer.run(async ({ value, signal }) => {
+    if (`${value}` === 'long') await new Promise((resolve) => signal.addEventListener('abort', resolve));
+    ends.push(`${value} ${signal.reason?.code ?? 'done'}`);
+  });
+  await open('topics/exports/ann', await tokenFor('exporter', 'consume:exports'));
+  await shows('leased');
+  await press('Cancel messages');
+  await shoot('cancel');
+  await confirm('Cancel the messages');
+  await shows('1 message cancelled.');
+  await expect.poll(() => ends, SOON).toEqual(['long CANCELLED', 'short done']);
+});

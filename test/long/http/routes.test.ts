@@ -55,7 +55,7 @@ async function raw(head: readonly string[], body = '', { cutOff = false } = {}):
 
 test('the node serves the description of the repository, and takes its parameters', async () => {
   expect(await (await fetch(`http://127.0.0.1:${portOf(1)}/v1/openapi.json`)).json()).toEqual(DESCRIPTION);
-  expect(Object.keys(DESCRIPTION.paths)).toHaveLength(4);
+  expect(Object.keys(DESCRIPTION.paths)).toHaveLength(5);
   for (const [path, item] of Object.entries(DESCRIPTION.paths)) {
     for (const [method, { parameters }] of Object.entries(item)) {
       const inQuery = parameters

@@ -15,6 +15,7 @@ import { pause } from '../runtime/deadline.ts';
 import { timeSlices } from '../runtime/time-slices.ts';
 import { httpAttempt } from './attempt-header.ts';
 import { type BodySize, discardBody, jsonSizeOf, parsedBytesOf, readBody, valueSizeOf } from './http-body.ts';
+import { serveCancel } from './http-cancel.ts';
 import { serveEvents } from './http-events.ts';
 import { type JsonSubscription, jsonRequestOf } from './http-json-request.ts';
 import { serveLines } from './http-lines.ts';
@@ -128,7 +129,8 @@ export class HttpApi {
       const target = readTarget(match, request, response);
       const { signal } = controller;
       const exchange = { api, clock, messageBytesMax, caller, request, response, signal, ...target };
-      const size = method === 'POST' ? valueSizeOf(request, messageBytesMax) : null;
+      const size =
+        method === 'POST' && match.name !== 'cancel' ? valueSizeOf(request, messageBytesMax) : null;
       await this.#holding(action, exchange, size, (body) => this.#route(match.name, exchange, body));
     } catch (error) {
       await discardBody(request, clock);
@@ -159,6 +161,8 @@ export class HttpApi {
         return serveSend(exchange, body.read);
       case 'call':
         return serveCall(exchange, body.read, body.release);
+      case 'cancel':
+        return serveCancel(exchange, this.#presence.confirmationOf(exchange.request.socket));
       case 'state':
         return serveState(exchange);
       case 'events':

@@ -43,8 +43,8 @@ export interface BodySize {
   readonly tooLarge: (bytes: string) => RefusalError;
 }
 
-/** The size of a body that is a message's value. Throws if its headers are not acceptable. */
-export function valueSizeOf({ headers }: IncomingMessage, messageBytesMax: number): BodySize {
+/** Refuses a POST that a page of another site could have sent. */
+export function refuseCrossSite({ headers }: IncomingMessage): void {
   const [given = ''] = (headers['content-type'] ?? '').split(';');
   const type = given.trim().toLowerCase();
   if (mayBeCrossSite(type, headers)) {
@@ -52,6 +52,12 @@ export function valueSizeOf({ headers }: IncomingMessage, messageBytesMax: numbe
     const advice = `use application/json or application/octet-stream; with curl, add -H 'content-type: application/octet-stream', or use --json in place of -d`;
     throw new HttpRefusal(415, `${what} is refused, because another site's page could send it; ${advice}`);
   }
+}
+
+/** The size of a body that is a message's value. Throws if its headers are not acceptable. */
+export function valueSizeOf(request: IncomingMessage, messageBytesMax: number): BodySize {
+  refuseCrossSite(request);
+  const { headers } = request;
   const encoding = headers['content-encoding']?.toLowerCase() ?? 'identity';
   if (encoding !== 'identity')
     throw new HttpRefusal(415, `the body has the content-encoding ${quoted(encoding)}; send it uncompressed`);

@@ -25,8 +25,8 @@ import { HttpRefusal, invalid, quoted } from './http-refusal.ts';
 import { RETRY_WINDOW_MILLISECONDS, withRetries } from './http-retry.ts';
 import type { HttpExchange } from './http-routes.ts';
 
-/** What a send or the read of a state may take. */
-const REQUEST_MILLISECONDS = 30_000;
+/** What a send, a cancel or the read of a state may take. */
+export const REQUEST_MILLISECONDS = 30_000;
 /** Time beyond a call's timeout, so that a short timeout does not cut off the send. */
 const STORE_MILLISECONDS = 5_000;
 /** These headers of a request become headers of its message, so that a trace goes on. */
@@ -201,7 +201,7 @@ function shown({ group, partition, offset, sequence, routeEpoch }: CallReceipt, 
   return { group, sequence, routeEpoch, position: `${routeEpoch}:${sequence}`, partition, offset, duplicate };
 }
 
-function sendJson(response: ServerResponse, status: number, body: object): void {
+export function sendJson(response: ServerResponse, status: number, body: object): void {
   response.writeHead(status, { 'content-type': 'application/json' }).end(`${JSON.stringify(body)}\n`);
 }
 

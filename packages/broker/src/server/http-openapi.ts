@@ -1,6 +1,7 @@
 /** The OpenAPI description of the plain routes. docs/reference/openapi.json is a copy of it. */
 import { SEND_ID_BYTES_MAX } from '@seriatim/protocol';
 import { VERSION } from '../runtime/version.ts';
+import { UP_TO } from './http-cancel.ts';
 import { HTTP_ROUTES, type HttpRouteName } from './http-routes.ts';
 
 const TEXT = { type: 'string' };
@@ -91,7 +92,7 @@ const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
       },
       423: unanswered('GROUP_BLOCKED: the message is stored, but its group is parked or paused.'),
       424: unanswered(
-        'No reply will come. NO_REPLY: the message is settled without one. ' +
+        'No reply will come. NO_REPLY: the message is settled without one. CANCELLED: it was cancelled. ' +
           'UNKNOWN_SUBSCRIPTION, UNKNOWN_TOPIC: that was deleted after the message was stored.',
       ),
       ...refusals(SEND_REFUSALS),
@@ -100,6 +101,21 @@ const OPERATIONS: Readonly<Record<HttpRouteName, Operation>> = {
           'No reply came in time. With a receipt, the message is stored; repeat the call with the same key.',
         content: { 'application/json': { schema: { anyOf: [schema('Unanswered'), schema('Refusal')] } } },
       },
+    },
+  },
+  cancel: {
+    summary: "Cancel a group's messages",
+    description:
+      'Needs the right consume or resolve. The subscription never starts these messages again, and stores no step of theirs.',
+    headers: [],
+    responses: {
+      200: json('The messages are cancelled, or were settled before.', 'Cancelled'),
+      ...refusals({
+        ...REFUSALS,
+        400: "The request is wrong, or upTo comes after the group's last message.",
+        404: 'The topic, the subscription or the group does not exist.',
+        415: 'A page of another site could have sent it. From a browser, give the content type application/json.',
+      }),
     },
   },
   state: {
@@ -133,7 +149,12 @@ const QUOTED_KEY = String.raw`"[ !#-\[\]-~]{1,${SEND_ID_BYTES_MAX}}"`;
 
 const PARAMETERS: Readonly<Record<string, object>> = {
   topic: { in: 'path', required: true, schema: TEXT },
-  subscription: { in: 'path', required: true, description: 'It must have steps.', schema: TEXT },
+  subscription: {
+    in: 'path',
+    required: true,
+    description: 'For a call or a state, it must have steps.',
+    schema: TEXT,
+  },
   group: {
     in: 'query',
     required: true,
@@ -144,6 +165,12 @@ const PARAMETERS: Readonly<Record<string, object>> = {
     in: 'query',
     description: 'How long to wait for the reply, from 1ms to 60s.',
     schema: { ...TEXT, pattern: '^\\d+(ms|s|m)$', default: '30s' },
+  },
+  upTo: {
+    in: 'query',
+    required: true,
+    description: 'The sequence or the position of the last message to cancel, or all.',
+    schema: { ...TEXT, pattern: UP_TO.source },
   },
   after: { in: 'query', description: 'Begin after this position or sequence.', schema: POSITION },
   last: { in: 'query', description: 'Begin with so many of the newest messages.', schema: COUNT },
@@ -179,7 +206,7 @@ const RECEIPT_FIELDS = {
   group: TEXT,
   sequence: COUNT,
   routeEpoch: COUNT,
-  position: { ...POSITION, description: 'For the parameter after.' },
+  position: { ...POSITION, description: 'For the parameters after and upTo.' },
   partition: COUNT,
   offset: COUNT,
 };
@@ -190,6 +217,7 @@ const SCHEMAS = {
     duplicate: { type: 'boolean', description: 'An earlier attempt stored the message.' },
   }),
   FirstReceipt: object(RECEIPT_FIELDS),
+  Cancelled: object({ cancelled: { ...COUNT, description: 'So many messages were not settled yet.' } }),
   Refusal: object({
     error: object(
       {
@@ -215,7 +243,10 @@ const SCHEMAS = {
           description:
             "Why the group waits. Only with the right consume or resolve. It can have another caller's data.",
         },
-        stepOutcome: { ...TEXT, description: 'With NO_REPLY: committed, not-committed or unknown.' },
+        stepOutcome: {
+          ...TEXT,
+          description: 'With NO_REPLY and CANCELLED: committed, not-committed or unknown.',
+        },
       },
       'reason',
       'stepOutcome',

@@ -9,7 +9,7 @@ import { HttpRefusal, invalid, quoted } from './http-refusal.ts';
 export const ROUTES_PREFIX = '/v1/';
 export const OPENAPI_PATH = '/v1/openapi.json';
 
-export type HttpRouteName = 'send' | 'call' | 'state' | 'events';
+export type HttpRouteName = 'send' | 'call' | 'cancel' | 'state' | 'events';
 
 export interface HttpRoute {
   readonly method: 'GET' | 'POST';
@@ -32,6 +32,12 @@ export const HTTP_ROUTES: Readonly<Record<HttpRouteName, HttpRoute>> = {
     path: '/v1/topics/{topic}/subscriptions/{subscription}/call',
     action: 'Call',
     parameters: ['group', 'timeout'],
+  },
+  cancel: {
+    method: 'POST',
+    path: '/v1/topics/{topic}/subscriptions/{subscription}/cancel',
+    action: 'CancelMessages',
+    parameters: ['group', 'upTo'],
   },
   state: {
     method: 'GET',

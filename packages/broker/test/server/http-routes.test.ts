@@ -223,6 +223,40 @@ test.each([
   expect(JSON.parse(text).error).toEqual({ ...fields, message: 'no', outcome: 'stored' });
 });
 
+describe('a cancel', () => {
+  const CANCEL = '/v1/topics/t/subscriptions/s/cancel?group=g';
+
+  test.each([
+    ['3', { upTo: 3, routeEpoch: 0, all: false }, 200],
+    ['7:3', { upTo: 3, routeEpoch: 7, all: false }, 200],
+    ['all', { upTo: 0, routeEpoch: 0, all: true }, 503],
+  ])('up to %s is repeated only with a sequence', async (upTo, limit, status) => {
+    const answer = vi
+      .fn()
+      .mockRejectedValueOnce(refusal('NOT_COMMITTED', 'unknown'))
+      .mockResolvedValue({ cancelled: 2 });
+    const { post } = await serve({ answer });
+    expect((await post(`${CANCEL}&upTo=${upTo}`, {}, '')).status).toBe(status);
+    expect(answer.mock.lastCall?.[2]).toMatchObject({ topic: 't', name: 's', group: 'g', ...limit });
+  });
+
+  test('needs a valid upTo, and is refused to the page of another site', async () => {
+    const answer = vi.fn();
+    const { post } = await serve({ answer });
+    for (const query of ['', '&upTo=', '&upTo=0', '&upTo=-1', '&upTo=undefined', '&upTo=1e3'])
+      expect((await post(CANCEL + query)).status, query).toBe(400);
+    const form = { origin: 'https://other.example', 'content-type': 'text/plain' };
+    expect((await post(`${CANCEL}&upTo=all`, form)).status).toBe(415);
+    expect(answer).not.toHaveBeenCalled();
+  });
+
+  test('gives the call that waits the status 424', async () => {
+    const answer = { code: 'CANCELLED', message: 'no', stepOutcome: 'not-committed' };
+    const { post } = await serve({ answer: async () => ({ receipt: {}, answer }) });
+    expect((await post('/v1/topics/t/subscriptions/s/call?group=g')).status).toBe(424);
+  });
+});
+
 describe('a send', () => {
   test('with a reused key gets the first receipt, also after a retry', async () => {
     const firstReceipt = { partition: 1, offset: 9, sequence: 7, routeEpoch: 2 };

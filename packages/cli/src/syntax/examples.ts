@@ -121,6 +121,9 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'group rewind': [
     ['Deliver a group again from its first message', 'seriatim group rewind orders billing order-17 1'],
   ],
+  'group cancel': [
+    ['Cancel the first message of a group', 'seriatim group cancel orders billing order-17 --up-to 1'],
+  ],
   'group state': [['Print the state of one account', 'seriatim group state accounts ledger ann']],
   'group states': [['Print the states of all accounts', 'seriatim group states accounts ledger']],
   'group set-state': [

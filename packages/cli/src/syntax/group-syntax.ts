@@ -8,6 +8,7 @@ import type { CommandLine } from './command-line.ts';
 const commands = () => import('../commands/group-command.ts');
 const subscriptions = () => import('../commands/subscription-command.ts');
 const waiting = () => import('../commands/waiting-command.ts');
+const cancel = () => import('../commands/cancel-command.ts');
 const states = () => import('../commands/states-command.ts');
 const deletion = () => import('../commands/delete-group-command.ts');
 const repairs = () => import('../commands/repair-command.ts');
@@ -72,6 +73,16 @@ export function addGroupCommands({ root, leaf, run }: CommandLine): void {
     .option(...WHY)
     .option(...YES)
     .action(run(commands, 'rewindGroup', ({ sequence }) => ({ sequence: wholeNumber(1)(sequence) })));
+  leaf(
+    parent,
+    'cancel <topic> <subscription> <group>',
+    "Cancel a group's messages in one subscription, and tell the handler that runs to stop. Later messages follow.",
+  )
+    .option('--up-to <sequence>', 'the last message to cancel', wholeNumber(1))
+    .addOption(new Option('--all', 'cancel all messages that the group has now').conflicts('upTo'))
+    .option(WHY[0], 'your reason; `audit` shows it')
+    .option(...YES)
+    .action(run(cancel, 'cancelMessages'));
   leaf(parent, 'state <topic> <subscription> <group>', 'Print the state that steps keep for a group.').action(
     run(commands, 'showState'),
   );

@@ -271,6 +271,11 @@ describe.each(['node', 'fetch'] as const)('%sHandler', (kind) => {
       failure(424, 'NO_REPLY', { outcome: 'stored', stepOutcome: 'not-committed' }),
     );
     await worker.close();
+    expect(await post('/cy/add', '1', keyed('a'))).toEqual(failure(504, 'DEADLINE', waiting));
+    await broker.cluster.admin.subscriptions.cancel('sums', 'entity', 'cy');
+    expect(await post('/cy/add', '1', keyed('a'))).toEqual(
+      failure(424, 'CANCELLED', { outcome: 'stored', stepOutcome: 'not-committed' }),
+    );
     expect(await post('/ann/add', '1', keyed('a'))).toEqual(failure(504, 'DEADLINE', waiting));
     expect(await post('/ann/add', '1')).toEqual(failure(504, 'DEADLINE', { outcome: 'stored' }));
     await start();

@@ -119,6 +119,11 @@ const FAILURES: Trials = {
   'repair cancel': { prints: /^Repair 1 is cancelled/, holds: isRepair('cancelled') },
   'subscription reset': { prints: /^1 message would be delivered again.*^Nothing was changed/ms },
   'subscription reset #2': { prints: /delivered again, 3 are left out/, holds: isState('drained') },
+  'group cancel': {
+    before: async ({ cluster }) =>
+      void (await cluster.admin.groups.rewind('orders', 'billing', 'order-17', 1)),
+    prints: /^1 message cancelled/,
+  },
   'subscription delete': {
     prints: /^subscription billing of orders deleted/,
     holds: async ({ cluster }) => (await cluster.admin.subscriptions.list('orders')).length === 0,

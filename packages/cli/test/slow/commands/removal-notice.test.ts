@@ -94,6 +94,10 @@ async function seriatim(
     RewindGroup: change('rewind'),
     SetState: change('set'),
     DiscardSends: change('discard'),
+    CancelMessages: unaryHandler(async ({ all, upTo }: { all: boolean; upTo: number }) => {
+      changes.push(`cancel ${all ? 'all' : upTo}`);
+      return { cancelled: 1 };
+    }),
   });
   server.addService(nodesService, {
     ListNodes: unaryHandler(async () => ({ nodes: [{ id: 1, alive: true, featureLevel: 11 }] })),
@@ -236,6 +240,19 @@ describe('a command that destroys data', () => {
   it('counts the end of --retain-unread with the limits that the topic has', async () => {
     const { previews } = await seriatim('subscription alter t s --no-retain-unread');
     expect(previews).toMatchObject([{ retentionMs: DAY, subscription: 's', deleted: false }]);
+  });
+
+  it('cancels only what its question has counted', async () => {
+    const question =
+      'This cancels 3 messages of group g, up to number 4. Subscription s of t never handles them.\n';
+    const refused = { code: 1, err: expect.stringContaining(question), changes: [] };
+    expect(await seriatim('group cancel t s g --all')).toMatchObject(refused);
+    expect(await seriatim('group cancel t s g --all', REMOVES, 'n')).toMatchObject(refused);
+    expect((await seriatim('group cancel t s g --all', REMOVES, 'y')).changes).toEqual(['cancel 4']);
+    expect((await seriatim('group cancel t s g --all --yes')).changes).toEqual(['cancel all']);
+    expect((await seriatim('group cancel t s g --up-to 2 --yes')).changes).toEqual(['cancel 2']);
+    for (const limit of ['', ' --up-to 0', ' --up-to 2 --all'])
+      expect(await seriatim(`group cancel t s g --yes${limit}`)).toMatchObject({ code: 2, changes: [] });
   });
 
   it('counts with the new expiry', async () => {

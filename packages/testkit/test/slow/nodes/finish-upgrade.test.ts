@@ -75,3 +75,11 @@ it('does not take a backlog that no leader has looked at for none', async () => 
   const finishing = cluster.run(({ admin }) => admin.cluster.finishUpgrade());
   await expect(finishing).rejects.toThrow('The backlog of subscription all of rounds is not known yet.');
 });
+
+it('cancels messages only after the upgrade is finished', async () => {
+  const cluster = await new UnfinishedUpgrade(new Random('cancel')).prepare('1d');
+  const cancel = () => cluster.run(({ admin }) => admin.subscriptions.cancel(TOPIC, SUBSCRIPTION, 'g1'));
+  await expect(cancel()).rejects.toMatchObject({ code: 'UNSUPPORTED', outcome: 'not-applied' });
+  await cluster.run(({ admin }) => admin.cluster.finishUpgrade());
+  expect(await cancel()).toEqual({ cancelled: 1 });
+});

@@ -106,6 +106,13 @@ const CASES: Partial<Record<MethodName, Case>> = {
   ResumeSubscription: undoing(HANDLED, call('PauseSubscription', HANDLED), subscribe),
   RewindGroup: undoing({ ...HANDLED, sequence: 1, state: KEEP_STATE }, send('x'), subscribe),
   ResolveGroup: undoing({ ...HANDLED, resolution: GROUP_RESOLUTION_SKIP }, send('bad'), subscribe),
+  CancelMessages: undoing(
+    { ...HANDLED, upTo: 2 },
+    call('RewindGroup', { ...HANDLED, sequence: 1, state: KEEP_STATE }),
+    subscribe,
+    send('x'),
+    call('PauseSubscription', HANDLED),
+  ),
   DiscardSends: undoing(HANDLED, (scene) => scene.send('emit').then(() => scene.sleep(20_000)), subscribe),
   SetState: undoing(
     { ...HANDLED, state: btoa('old') },

@@ -14,6 +14,7 @@ export type SeenTask = protocol.DecodedTask & { readonly values: readonly string
 export class SimulatedWorker {
   readonly tasks: SeenTask[] = [];
   readonly lost: number[] = [];
+  readonly cancelled: number[] = [];
   readonly stream: ReturnType<ServingNode['api']['work']>;
   /** Each `extra_wait_ms` above 0. */
   readonly waits: number[] = [];
@@ -79,6 +80,7 @@ export class SimulatedWorker {
     this.responses++;
     this.bytes += bytes.length;
     this.lost.push(...response.lostTasks);
+    this.cancelled.push(...(response.cancelledTasks ?? []));
     if (response.extraWaitMs > 0) this.waits.push(response.extraWaitMs);
     if (response.status) this.statuses.push(response.status.missingPartitions);
     if (bytes.length === 0 || response.status) {

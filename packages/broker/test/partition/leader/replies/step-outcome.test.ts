@@ -3,6 +3,7 @@ import { SUBSCRIPTION_START_LATEST } from '@seriatim/protocol';
 import { expect, it } from 'vitest';
 import type { MessagePlace } from '../../../../src/contracts/replies.ts';
 import { TRACE_BYTES_MAX } from '../../../../src/partition/leader/replies/step-outcome.ts';
+import { CANCELS_KEPT } from '../../../../src/partition/state/cancelled-ranges.ts';
 import { ACTIONS_KEPT } from '../../../../src/partition/state/subscription-progress.ts';
 import { batch } from '../../batches.ts';
 import { definition } from '../../fake-definitions.ts';
@@ -129,4 +130,17 @@ it('a log that is unreadable, or a deletion, leaves the outcome unknown', async 
   const unhandled = await send(setup, 'b');
   await call('deleteStay', { ...ACTOR, group: 'b', routeEpoch: 1, isPresent: true, refused: [] });
   expect(await outcomes(unhandled)).toEqual([UNKNOWN]);
+});
+
+it('the log tells a cancel that the partition no longer remembers', async () => {
+  const { call, sent, setup } = await setUp();
+  const [handled, first] = [await sent('works'), await sent('fails')];
+  const stay = { group: 'a', routeEpoch: first.routeEpoch, upTo: first.sequence };
+  await call('cancelStay', { id: 1, generation: 1 }, stay);
+  const { cancels, rows } = setup.partition.state.subscriptions.get(1);
+  const other = { ...rows.row(0), routeEpoch: 99 };
+  for (let left = CANCELS_KEPT; left > 0; left--) cancels.add(rows.key(0), 1, other);
+  expect(cancels.lastWith(rows.key(0), first.routeEpoch, first.sequence)).toBe(0);
+  expect(await ask(setup, first)).toMatchObject({ text: 'CANCELLED', stepOutcome: NO });
+  expect(await ask(setup, handled)).toMatchObject({ text: 'NO_REPLY', stepOutcome: YES });
 });
