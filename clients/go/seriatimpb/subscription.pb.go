@@ -1142,8 +1142,11 @@ type ConsumeResponse struct {
 	// recovery or restore of the cluster. These raise it by a large number, so keep all 64 bits.
 	Generation uint64 `protobuf:"varint,17,opt,name=generation,proto3" json:"generation,omitempty"`
 	// The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
-	// had no lease since they were last empty.
+	// had no lease since they were last empty. Due retries count as quiet.
 	QuietRuns uint32 `protobuf:"varint,18,opt,name=quiet_runs,json=quietRuns,proto3" json:"quiet_runs,omitempty"`
+	// Indexes of the runs that begin a due retry, ascending: their first message had failed or was
+	// postponed. They should take turns with the other messages that wait in the consumer.
+	DueRuns []uint32 `protobuf:"varint,28,rep,packed,name=due_runs,json=dueRuns,proto3" json:"due_runs,omitempty"`
 	// On a stream with `steps`: the indexes of the runs whose group had no message in flight,
 	// ascending. The first run of each new lease is among them.
 	StateRuns []uint32 `protobuf:"varint,19,rep,packed,name=state_runs,json=stateRuns,proto3" json:"state_runs,omitempty"`
@@ -1322,6 +1325,13 @@ func (x *ConsumeResponse) GetQuietRuns() uint32 {
 		return x.QuietRuns
 	}
 	return 0
+}
+
+func (x *ConsumeResponse) GetDueRuns() []uint32 {
+	if x != nil {
+		return x.DueRuns
+	}
+	return nil
 }
 
 func (x *ConsumeResponse) GetStateRuns() []uint32 {
@@ -6718,7 +6728,7 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"\x04node\x18\x11 \x01(\rR\x04node\x12/\n" +
 	"\x13unlisted_partitions\x18\x12 \x03(\rR\x12unlistedPartitions\x12\x14\n" +
 	"\x05steps\x18\x13 \x01(\bR\x05steps\x12#\n" +
-	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\x83\b\n" +
+	"\rstream_number\x18\x14 \x01(\x04R\fstreamNumber\"\x9e\b\n" +
 	"\x0fConsumeResponse\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vrun_lengths\x18\x02 \x03(\rR\n" +
@@ -6744,7 +6754,8 @@ const file_seriatim_v1_subscription_proto_rawDesc = "" +
 	"generation\x18\x11 \x01(\x04R\n" +
 	"generation\x12\x1d\n" +
 	"\n" +
-	"quiet_runs\x18\x12 \x01(\rR\tquietRuns\x12\x1d\n" +
+	"quiet_runs\x18\x12 \x01(\rR\tquietRuns\x12\x19\n" +
+	"\bdue_runs\x18\x1c \x03(\rR\adueRuns\x12\x1d\n" +
 	"\n" +
 	"state_runs\x18\x13 \x03(\rR\tstateRuns\x12\x16\n" +
 	"\x06states\x18\x14 \x03(\fR\x06states\x12>\n" +

@@ -45,6 +45,7 @@ const OPTIONAL = new Set([
   'CallAnswer.refused',
   'ConsumeResponse.canRefuse',
   'ConsumeResponse.subscriptionId',
+  'ConsumeResponse.dueRuns',
   'ExplainGroupResponse.etag',
   'Route.etag',
   'PendingTimer.etag',

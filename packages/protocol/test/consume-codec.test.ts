@@ -26,6 +26,7 @@ const anyColumns: fc.Arbitrary<ConsumeResponse> = fc.record({
   suspectWeights: narrow,
   quietRuns: small,
   stateRuns: narrow,
+  dueRuns: narrow,
   states: fc.array(text.map((one) => Buffer.from(one))),
   canReply: fc.boolean(),
   canRefuse: fc.boolean(),

@@ -35,6 +35,8 @@ export interface Delivery {
   readonly quietRuns: number;
   /** As in ConsumeResponse; empty without steps. */
   readonly stateRuns: number[];
+  /** Indexes of the runs that begin a due retry. */
+  readonly dueRuns: number[];
   readonly states: Uint8Array[];
   readonly timerKeeping: number;
   readonly generation: number;
@@ -199,6 +201,8 @@ export interface LastAnswers {
 export interface Attachment {
   /** True while a new leader waits for this consumer to name its leases. */
   readonly awaitsResume: boolean;
+  /** True if a due retry waits that this consumer would take. */
+  readonly hasDueRetry?: boolean;
   /** Credit was granted or the stream's write buffer has emptied: look for work again. */
   creditGranted(): void;
   /**

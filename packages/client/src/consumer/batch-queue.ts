@@ -22,8 +22,8 @@ export interface Batch {
 }
 
 /**
- * Forms batches from the messages that have arrived. Groups take turns. Messages that have failed
- * or are suspects form batches of their own, so that they do not spoil the others again.
+ * Forms batches from the messages that have arrived. Groups take turns. Messages that have failed,
+ * were postponed or are suspects form every second batch, so that they do not spoil the others again.
  */
 export class BatchQueue {
   readonly #size: number;
@@ -47,7 +47,7 @@ export class BatchQueue {
       }
       const group = { key, runs: [run] };
       this.#groups.set(key, group);
-      this.#queueOf(run.nextAttempt).push(group);
+      this.#queueOf(run).push(group);
     }
   }
 
@@ -74,14 +74,14 @@ export class BatchQueue {
     for (const group of groups) this.#requeue(group);
   }
 
-  #queueOf(attempt: number): Fifo<QueuedGroup> {
-    return attempt > 1 ? this.#retries : this.#fresh;
+  #queueOf(run: DeliveredRun): Fifo<QueuedGroup> {
+    return run.isRetryNext ? this.#retries : this.#fresh;
   }
 
   #requeue(group: QueuedGroup): void {
     const [run] = group.runs;
     if (run === undefined) this.#groups.delete(group.key);
-    else this.#queueOf(run.nextAttempt).push(group);
+    else this.#queueOf(run).push(group);
   }
 
   /** Moves the messages of one lease that belong to `queue`. Returns false if the batch is full. */
@@ -95,7 +95,7 @@ export class BatchQueue {
         continue;
       }
       if (messages.length === this.#size) return false;
-      if ((lease ?? run.lease) !== run.lease || this.#queueOf(run.nextAttempt) !== queue) break;
+      if ((lease ?? run.lease) !== run.lease || this.#queueOf(run) !== queue) break;
       const groupBytes =
         lease === null ? GROUP_FIELDS_BYTES + CHARACTER_BYTES_MAX * run.lease.group.length : 0;
       const bytes = batch.bytes + groupBytes + MESSAGE_FIELDS_BYTES + run.nextBytes;

@@ -55,6 +55,8 @@ export class DeliveredRun {
   readonly messageBytes: number;
   /** Its group has few messages, and has had no turn since it last had none. */
   readonly quiet: boolean;
+  /** It begins a due retry: its first message had failed or was postponed. */
+  isDue = false;
   /** The next run of the same lease. */
   next: DeliveredRun | null = null;
   /** The StoredState that the broker sent with it, until its first message is taken. */
@@ -98,8 +100,9 @@ export class DeliveredRun {
     return Math.max(0, Math.min(this.length, unreadable.after + 1 - this.sequence) - this.#next);
   }
 
-  get nextAttempt(): number {
-    return this.#next === 0 ? this.attempt : 1;
+  /** True if the next message had an earlier attempt, even one that was postponed. */
+  get isRetryNext(): boolean {
+    return this.#next === 0 && (this.isDue || this.attempt > 1);
   }
 
   /** The size of the next message. */
@@ -110,6 +113,12 @@ export class DeliveredRun {
   /** True if a timer of an earlier step may have to come first. Only the broker can deliver it. */
   get followsTimer(): boolean {
     return this.stored === null && this.lease.steps?.isTimerBefore(this.timestamp) === true;
+  }
+
+  /** A due retry gets one of the next handlers, so it is not given back as the newest arrival. */
+  markDue(): void {
+    this.isDue = true;
+    this.lease.keptUntil = Number.POSITIVE_INFINITY;
   }
 
   /** It goes before the runs of busy groups, and uses reserved credit while it waits. */

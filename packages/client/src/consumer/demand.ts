@@ -23,6 +23,8 @@ const BRISK_MILLISECONDS = 5;
 const RESERVED_MESSAGES = 2;
 /** After this many quiet messages in a row for each handler, quiet groups no longer go first. */
 const QUIET_IN_A_ROW_MAX = 8;
+/** After this many due retries in a row, they no longer get reserved credit: busy groups need a turn. */
+const RETRIES_IN_A_ROW_MAX = 2;
 /** The handlers are overdue if none has begun for this long, and for so many handler times. */
 const OVERDUE_MILLISECONDS = 300;
 const OVERDUE_HANDLER_TIMES = 2;
@@ -119,11 +121,14 @@ export class Demand {
   measure(now: number): void {
     const elapsed = now - this.#since;
     if (elapsed < MEASURE_MILLISECONDS) return;
-    const stock = Math.floor((this.#finished * STOCK_MILLISECONDS) / elapsed);
+    // Slow handlers that end together look fast. A due retry would wait for their surplus.
+    const most = this.pace.topSpeed * STOCK_MILLISECONDS || Number.POSITIVE_INFINITY;
+    const stock = Math.floor(Math.min((this.#finished * STOCK_MILLISECONDS) / elapsed, most));
     if (stock < this.#stock && elapsed < STOCK_MILLISECONDS) return;
     this.#stock = stock;
     if (this.#finished === 0) return;
     this.#finished = 0;
+    this.pace.topSpeed = 0;
     this.#since = now;
   }
 
@@ -149,6 +154,11 @@ export class HandlerPace {
   hangs = false;
   /** When a look last found that fast handlers had all stopped; monotonic milliseconds. */
   pausedAt: number = Number.NEGATIVE_INFINITY;
+  /**
+   * Messages in a millisecond, if all handlers were as fast as the fastest since Demand last measured
+   * the speed. 0: none has ended.
+   */
+  topSpeed = 0;
   /** Called with each {@link look}. */
   onLook: (now: number) => void = () => {};
   readonly #creditBytes: number;
@@ -163,6 +173,7 @@ export class HandlerPace {
   #stillSince: number | null = null;
   #overdueAt = 0;
   #quietInARow = Number.POSITIVE_INFINITY;
+  #retriesInARow = 0;
 
   constructor(creditBytes: number) {
     this.#creditBytes = creditBytes;
@@ -170,9 +181,15 @@ export class HandlerPace {
 
   /** Not 0 while busy groups keep handlers for long enough to delay a quiet one. */
   get reservedMessages(): number {
+    if (this.#retriesInARow >= RETRIES_IN_A_ROW_MAX) return 0;
     return this.#speed !== 'fast' && this.#quietInARow < QUIET_IN_A_ROW_MAX * this.#handlers
       ? RESERVED_MESSAGES
       : 0;
+  }
+
+  /** False if the message that began last was a due retry. */
+  get isRetryNext(): boolean {
+    return this.#retriesInARow === 0;
   }
 
   /**
@@ -194,7 +211,8 @@ export class HandlerPace {
   }
 
   /** The application begins a message. */
-  began(quiet: boolean): void {
+  began(quiet: boolean, isDue = false): void {
+    this.#retriesInARow = isDue ? this.#retriesInARow + 1 : 0;
     this.#running++;
     this.#stillSince = null;
     this.#quietInARow = quiet ? this.#quietInARow + 1 : 0;
@@ -204,6 +222,8 @@ export class HandlerPace {
   ended(milliseconds: number, messages = 1): void {
     this.#running--;
     this.#handled += messages;
+    const speed = (this.#handlers * Math.max(messages, this.taskMessages)) / milliseconds;
+    this.topSpeed = Math.max(this.topSpeed, speed);
     this.#milliseconds += milliseconds;
     this.#mean = smoothed(this.#mean, milliseconds);
   }

@@ -92,7 +92,7 @@ export class HandlerPool {
   readonly #watch: HandlerWatch;
   readonly #concurrency: number;
   readonly #onFailed: (event: FailedEvent) => void;
-  /** The groups that wait in one of the two queues, or have their turn. */
+  /** The groups that wait in one of the queues, or have their turn. */
   readonly #groups = new Map<string, PooledGroup>();
   readonly #pace: HandlerPace;
   readonly #ramp: StartRamp;
@@ -101,6 +101,8 @@ export class HandlerPool {
   /** Suspects and quiet groups. They get the next free handler, and end the turns of others. */
   readonly #first: PooledGroup[] = [];
   readonly #ready = new Fifo<PooledGroup>();
+  /** Due retries. They get every second free handler while other groups wait. */
+  readonly #due = new Fifo<PooledGroup>();
   #working = 0;
   #pumping = false;
   #resolve: () => void = () => {};
@@ -177,6 +179,7 @@ export class HandlerPool {
       this.#groups.set(key, group);
       this.#setRetry(group, run.attempt > 1);
       if (delivery.suspectWeight > 0) this.#first.unshift(group);
+      else if (run.isDue) this.#due.push(group);
       else (delivery.first === true ? this.#first : this.#ready).push(group);
     }
   }
@@ -195,7 +198,11 @@ export class HandlerPool {
 
   /** True if a group waits, and a handler is free. */
   get #mayStart(): boolean {
-    return this.#free > 0 && this.#first.length + this.#ready.length > 0;
+    return this.#free > 0 && this.#first.length + this.#ready.length + this.#due.length > 0;
+  }
+
+  get #isRetryTurn(): boolean {
+    return this.#due.length > 0 && this.#pace.isRetryNext;
   }
 
   #pump(): void {
@@ -203,7 +210,8 @@ export class HandlerPool {
     if (this.#pumping) return;
     this.#pumping = true;
     while (this.#mayStart && this.#intake.open && this.#ramp.take()) {
-      const group = (this.#first.shift() ?? this.#ready.shift()) as PooledGroup;
+      const other = this.#isRetryTurn ? undefined : (this.#first.shift() ?? this.#ready.shift());
+      const group = (other ?? this.#due.shift()) as PooledGroup;
       this.#working++;
       group.busy = true;
       for (const run of group.runs) run.begin();
@@ -221,7 +229,8 @@ export class HandlerPool {
     for (let left = turn; left > 0 && this.#intake.open; left--) {
       if (this.#working > this.#intake.slots) break;
       const now = this.#intake.takenAt;
-      const isOver = this.#first.length > 0 || now - group.turnAt > TURN_MILLISECONDS_MAX;
+      const isOver =
+        this.#first.length > 0 || this.#isRetryTurn || now - group.turnAt > TURN_MILLISECONDS_MAX;
       if ((isOver || group.run?.lease.shed === true) && left < TURN_TASKS) break;
       const first = next(group, now);
       if (first === null) break;
@@ -231,7 +240,10 @@ export class HandlerPool {
       if (this.#pace.taskMessages * calls > 1)
         fillTask(taken, (group.run as DeliveredRun).lease, group.runs, this.#pace.taskMessages, calls, now);
       group.begunAt = now;
-      this.#pace.began(group.run?.quiet === true);
+      this.#pace.began(
+        group.run?.quiet === true,
+        group.run?.isDue === true && first.sequence === group.run.sequence,
+      );
       let working: Promise<void> | null;
       try {
         working = this.#start(group, taken);
@@ -330,9 +342,9 @@ export class HandlerPool {
     const error = unwrapped(thrown);
     group.step?.end();
     this.#measure(group, task, !isPostpone(error));
-    const { ackTo } = (group.run as DeliveredRun).lease;
+    const { ackTo, isCancelled } = (group.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
-    if (!isPostpone(error)) this.#onFailed(failedEvent(message, error));
+    if (!isPostpone(error) && !isCancelled) this.#onFailed(failedEvent(message, error));
     // A step can't end early, so only a task of one message shows which message has to wait.
     if (!isPostpone(error) || (group.step !== null && !error.whole)) task[0].splitTask(lastOf(task));
     settleWith(error, message);

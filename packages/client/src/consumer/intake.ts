@@ -1,5 +1,5 @@
 import type { ClientClock } from '../contracts/ports.ts';
-import type { Delivery } from './delivery.ts';
+import type { DeliveredRun, Delivery } from './delivery.ts';
 import type { Demand } from './demand.ts';
 import type { Pulse } from './pulse.ts';
 
@@ -23,6 +23,8 @@ export class Intake {
   givesAhead = false;
   /** Gets each change of the bytes that {@link countStep} counts. */
   onStepBytes: ((change: number) => void) | undefined;
+  /** Gets each run that begins a due retry. The run also stays in its delivery. */
+  onDue: ((run: DeliveredRun) => void) | null = null;
   readonly #clock: ClientClock;
   readonly #pulse: Pulse;
   #queue: Delivery[] = [];
@@ -78,6 +80,7 @@ export class Intake {
   }
 
   put(delivery: Delivery): void {
+    if (this.onDue !== null) for (const run of delivery.runs) if (run.isDue) this.onDue(run);
     (delivery.first === true ? this.#first : this.#queue).push(delivery);
     this.wakeUp();
   }

@@ -130,7 +130,7 @@ export class Lease {
   isAhead = false;
   /**
    * Until then it may wait for a handler, unless the handlers are overdue; monotonic. Null: it may
-   * be given back at once. Infinity: it was given back once, and came again.
+   * be given back at once. Infinity: it is a due retry, or was given back once and came again.
    */
   keptUntil: number | null = null;
   /** The subscription's name. */

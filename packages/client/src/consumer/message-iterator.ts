@@ -77,6 +77,13 @@ export class MessageIterator extends TakingIterator<ConsumedMessage> {
   #lease: Lease | null = null;
   #begunAt = 0;
   #milliseconds = -1;
+  /** The runs that begin a due retry. Each is the first of its lease, so it may pass other runs. */
+  readonly #due = new Set<DeliveredRun>();
+
+  constructor(intake: Intake, failure: () => SeriatimError | null, onReturn: () => void) {
+    super(intake, failure, onReturn);
+    intake.onDue = (run) => this.#due.add(run);
+  }
 
   protected override wait(): void {
     this.intake.demand.ready(1);
@@ -107,6 +114,12 @@ export class MessageIterator extends TakingIterator<ConsumedMessage> {
   }
 
   #next(now: number): DeliveredMessage | null {
+    if (this.#due.size > 0 && this.intake.demand.pace.isRetryNext) {
+      for (const run of this.#due) {
+        const message = this.#begin(run, now);
+        if (message !== null) return message;
+      }
+    }
     for (;;) {
       this.#first ??= cursorOf(this.intake.takeFirst());
       if (this.#first === null) this.#usual ??= cursorOf(this.intake.take());
@@ -114,19 +127,26 @@ export class MessageIterator extends TakingIterator<ConsumedMessage> {
       if (cursor === null) return null;
       for (const { runs } = cursor.delivery; cursor.run < runs.length; cursor.run++) {
         const run = runs[cursor.run] as DeliveredRun;
-        const message = run.take(now);
-        if (message === null) continue;
-        this.#lease = run.lease;
-        this.#begunAt = now;
-        this.intake.demand.pace.began(run.quiet);
-        return message;
+        const message = this.#begin(run, now);
+        if (message !== null) return message;
       }
       if (cursor === this.#first) this.#first = null;
       else this.#usual = null;
     }
   }
 
+  #begin(run: DeliveredRun, now: number): DeliveredMessage | null {
+    const isDue = run.isDue && this.#due.delete(run);
+    const message = run.take(now);
+    if (message === null) return null;
+    this.#lease = run.lease;
+    this.#begunAt = now;
+    this.intake.demand.pace.began(run.quiet, isDue);
+    return message;
+  }
+
   protected override leave(): void {
+    this.intake.onDue = null;
     this.#ended(this.intake.touch());
     for (const cursor of [this.#usual, this.#first])
       if (cursor !== null) this.intake.putBack(cursor.delivery);

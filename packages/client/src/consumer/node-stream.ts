@@ -251,6 +251,7 @@ export class NodeStream implements LeaseStream, ConsumeListener {
     if (response.runLengths.length > 0) {
       const runs = this.#readable(() => this.#runsOf(response));
       if (runs === null) return;
+      for (const at of response.dueRuns ?? []) runs[at]?.markDue();
       this.#deliver(response, runs);
     }
     if (this.#ledger.ready) this.#schedule();

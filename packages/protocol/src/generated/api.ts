@@ -2741,9 +2741,14 @@ export interface ConsumeResponse {
   readonly generation: number;
   /**
    * The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
-   * had no lease since they were last empty.
+   * had no lease since they were last empty. Due retries count as quiet.
    */
   readonly quietRuns: number;
+  /**
+   * Indexes of the runs that begin a due retry, ascending: their first message had failed or was
+   * postponed. They should take turns with the other messages that wait in the consumer.
+   */
+  readonly dueRuns?: readonly number[];
   /**
    * On a stream with `steps`: the indexes of the runs whose group had no message in flight,
    * ascending. The first run of each new lease is among them.

@@ -700,6 +700,7 @@ export function writeConsumeResponse(writer: WireWriter, from: Fields<ConsumeRes
   writer.packedField(16, from.suspectRuns ?? NONE);
   writer.varintField(17, from.generation ?? 0);
   writer.varintField(18, from.quietRuns ?? 0);
+  writer.packedField(28, from.dueRuns ?? NONE);
   writer.packedField(19, from.stateRuns ?? NONE);
   if (from.states?.length) for (const one of from.states) bytesField(writer, 20, one);
   writer.varintField(21, from.timerKeeping ?? 0);
@@ -732,6 +733,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
   const suspectRuns: number[] = [];
   let generation: number = 0;
   let quietRuns: number = 0;
+  const dueRuns: number[] = [];
   const stateRuns: number[] = [];
   const states: Uint8Array[] = [];
   let timerKeeping: number = 0;
@@ -769,6 +771,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       case 130: case 128: reader.repeated(tag & 7, suspectRuns); break;
       case 136: generation = reader.varint(); break;
       case 144: quietRuns = reader.varint(); break;
+      case 226: case 224: reader.repeated(tag & 7, dueRuns); break;
       case 154: case 152: reader.repeated(tag & 7, stateRuns); break;
       case 162: states.push(reader.delimited()); break;
       case 168: timerKeeping = reader.varint(); break;
@@ -780,7 +783,7 @@ export function readConsumeResponse(reader: WireReader): DecodedConsumeResponse 
       default: reader.skip(tag & 7);
     }
   }
-  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, canRefuse, subscriptionId, suspectWeights, bytes: reader.bytes, messageStarts, messageEnds };
+  return { partition, runLengths, runOffsets, runSequences, runRouteEpochs, runTimestampsMs, runAttempts, runTokenCounters, tokenEpoch, leaseMilliseconds, settledRows, refusedRows, refusedCodes, events, suspectRuns, generation, quietRuns, dueRuns, stateRuns, states, timerKeeping, canReply, canShareTimers, canRefuse, subscriptionId, suspectWeights, bytes: reader.bytes, messageStarts, messageEnds };
 }
 
 /** The bytes of ConsumeResponse. `messages` holds its messages as they are stored: tag, length, bytes. */

@@ -706,6 +706,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     SUSPECT_RUNS_FIELD_NUMBER: builtins.int
     GENERATION_FIELD_NUMBER: builtins.int
     QUIET_RUNS_FIELD_NUMBER: builtins.int
+    DUE_RUNS_FIELD_NUMBER: builtins.int
     STATE_RUNS_FIELD_NUMBER: builtins.int
     STATES_FIELD_NUMBER: builtins.int
     TIMER_KEEPING_FIELD_NUMBER: builtins.int
@@ -730,7 +731,7 @@ class ConsumeResponse(google.protobuf.message.Message):
     """
     quiet_runs: builtins.int
     """The first so many runs are of quiet groups: they have at most 4 unsettled messages, and have
-    had no lease since they were last empty.
+    had no lease since they were last empty. Due retries count as quiet.
     """
     timer_keeping: global___TimerKeeping.ValueType
     """On a stream with `steps`: how timers are ordered among the response's runs."""
@@ -802,6 +803,12 @@ class ConsumeResponse(google.protobuf.message.Message):
         """
 
     @property
+    def due_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
+        """Indexes of the runs that begin a due retry, ascending: their first message had failed or was
+        postponed. They should take turns with the other messages that wait in the consumer.
+        """
+
+    @property
     def state_runs(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """On a stream with `steps`: the indexes of the runs whose group had no message in flight,
         ascending. The first run of each new lease is among them.
@@ -840,6 +847,7 @@ class ConsumeResponse(google.protobuf.message.Message):
         suspect_runs: collections.abc.Iterable[builtins.int] | None = ...,
         generation: builtins.int = ...,
         quiet_runs: builtins.int = ...,
+        due_runs: collections.abc.Iterable[builtins.int] | None = ...,
         state_runs: collections.abc.Iterable[builtins.int] | None = ...,
         states: collections.abc.Iterable[builtins.bytes] | None = ...,
         timer_keeping: global___TimerKeeping.ValueType = ...,
@@ -849,7 +857,7 @@ class ConsumeResponse(google.protobuf.message.Message):
         subscription_id: builtins.int = ...,
         suspect_weights: collections.abc.Iterable[builtins.int] | None = ...,
     ) -> None: ...
-    def ClearField(self, field_name: typing.Literal["can_refuse", b"can_refuse", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "subscription_id", b"subscription_id", "suspect_runs", b"suspect_runs", "suspect_weights", b"suspect_weights", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
+    def ClearField(self, field_name: typing.Literal["can_refuse", b"can_refuse", "can_reply", b"can_reply", "can_share_timers", b"can_share_timers", "due_runs", b"due_runs", "events", b"events", "generation", b"generation", "lease_milliseconds", b"lease_milliseconds", "messages", b"messages", "partition", b"partition", "quiet_runs", b"quiet_runs", "refused_codes", b"refused_codes", "refused_rows", b"refused_rows", "run_attempts", b"run_attempts", "run_lengths", b"run_lengths", "run_offsets", b"run_offsets", "run_route_epochs", b"run_route_epochs", "run_sequences", b"run_sequences", "run_timestamps_ms", b"run_timestamps_ms", "run_token_counters", b"run_token_counters", "settled_rows", b"settled_rows", "state_runs", b"state_runs", "states", b"states", "subscription_id", b"subscription_id", "suspect_runs", b"suspect_runs", "suspect_weights", b"suspect_weights", "timer_keeping", b"timer_keeping", "token_epoch", b"token_epoch"]) -> None: ...
 
 global___ConsumeResponse = ConsumeResponse
 

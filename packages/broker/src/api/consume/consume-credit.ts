@@ -13,6 +13,7 @@ const OVERDRAFT_BYTES = 4 * 1024 * 1024;
 export interface CreditTaker {
   /** Messages that it may still take before the others had their part. */
   portion: number;
+  readonly hasDueRetry?: boolean;
   creditGranted(): void;
 }
 
@@ -28,6 +29,8 @@ export class ConsumeCredit {
   exactBytes = false;
   /** The node shuts down, and sends no more messages. */
   draining = false;
+  /** False if the last delivery had a due retry. */
+  isRetryNext = true;
   readonly #clock: Clock;
   /** In the order in which they get new credit. */
   readonly #takers = new Set<CreditTaker>();
@@ -140,7 +143,7 @@ export class ConsumeCredit {
     const portion = shared
       ? Math.ceil(Math.max(1, this.messages) / this.#takers.size)
       : Number.POSITIVE_INFINITY;
-    for (const taker of inOrder) {
+    for (const taker of shared && this.isRetryNext ? retriesFirst(inOrder) : inOrder) {
       taker.portion = portion;
       taker.creditGranted();
     }
@@ -183,4 +186,12 @@ export class ConsumeCredit {
       this.#busySince = null;
     }
   }
+}
+
+/** Otherwise a due retry would wait for a first attempt of each other partition. */
+function retriesFirst(takers: Iterable<CreditTaker>): CreditTaker[] {
+  const first: CreditTaker[] = [];
+  const others: CreditTaker[] = [];
+  for (const taker of takers) (taker.hasDueRetry === true ? first : others).push(taker);
+  return first.length === 0 ? others : [...first, ...others];
 }

@@ -82,6 +82,7 @@ export class ConsumeResponses {
       suspectWeights: delivery.suspectWeights,
       quietRuns: delivery.quietRuns,
       stateRuns: delivery.stateRuns,
+      dueRuns: delivery.dueRuns,
       states: delivery.states,
       timerKeeping: delivery.timerKeeping,
       subscriptionId,

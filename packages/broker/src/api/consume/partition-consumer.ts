@@ -112,6 +112,9 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   get isClosing(): boolean {
     return this.#stream.isClosing;
   }
+  get hasDueRetry(): boolean {
+    return this.#attachment?.hasDueRetry === true;
+  }
   /** True while the partition takes settlements. */
   get isAttached(): boolean {
     return this.#attachment !== null;
@@ -208,6 +211,7 @@ export class PartitionConsumer implements ConsumerSink, CreditTaker {
   deliver(delivery: Delivery): void {
     this.#stream.credit.spend(this, delivery.messages, delivery.bodyBytes);
     this.#stream.credit.spendRetries(this, countRetries(delivery));
+    this.#stream.credit.isRetryNext = delivery.dueRuns.length === 0;
     this.#stream.deliver(this.#partition.partition, delivery);
   }
 

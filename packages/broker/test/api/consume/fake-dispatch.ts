@@ -118,6 +118,7 @@ export function delivery(sequence: number, count: number, counter = 1): Delivery
     suspectRuns: [],
     suspectWeights: [],
     quietRuns: 0,
+    dueRuns: [],
     generation: 1,
     tokenEpoch: 4,
     leaseMilliseconds: 30_000,

@@ -34,7 +34,7 @@ export type FirstPhase = 'ordinary' | 'catchUp';
  * - In phase `ordinary`, the group's messages in memory are open in the offset window. In all other
  *   phases they are not open, and the group's row has FLAG_BEHIND. Only GroupPositions takes a
  *   group into or out of `ordinary`, and it changes the window and the row in the same step.
- * - In phase `reading`, the group is in the queue `toRead`, or one read of it is in progress.
+ * - In phase `reading`, the group is in `toRead` or `retriesToRead`, or one read of it is in progress.
  */
 export class ActiveGroup {
   readonly key: GroupKey;
@@ -55,12 +55,14 @@ export class ActiveGroup {
   inFlightMessages = 0;
   lastInFlight = 0;
   lease: Lease | null = null;
-  /** True if the group is in the queue of ready groups, or in its holder's queue `more`. */
+  /** True if the group is in `ready` or `retries`, or in its holder's queue `more`. */
   queued = false;
   /** True if a holder has settled a whole turn since the group became active. */
   hadTurn = false;
   /** True if the last holder gave the group back. It then goes ahead of other waiting groups. */
   returned = false;
+  /** True while it waits as a due retry. Change it only without a read-ahead, which counts by it. */
+  isRetry = false;
   /** The length of a turn that a consumer has set for this group. 0: the consumer's default. */
   turnMessages = 0;
   /** How many more messages it delivers one by one, to find the one that made a task fail. */

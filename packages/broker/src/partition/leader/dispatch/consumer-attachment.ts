@@ -14,7 +14,7 @@ import type { SubscriptionDispatcher } from './subscription-dispatcher.ts';
 
 type Dispatcher = Pick<
   SubscriptionDispatcher,
-  'detach' | 'handled' | 'isSealed' | 'recovery' | 'settlements' | 'wake'
+  'detach' | 'groups' | 'handled' | 'isSealed' | 'recovery' | 'settlements' | 'wake'
 >;
 
 /**
@@ -80,6 +80,11 @@ export class ConsumerAttachment extends LeaseHolder implements Attachment {
   /** True until the sink has the answer to each settlement that was handled. */
   get owesAnswers(): boolean {
     return this.#answeredNumber < this.lastNumber || this.#tellScheduled;
+  }
+
+  get hasDueRetry(): boolean {
+    const { declined, retries } = this.dispatcher.groups;
+    return retries.length > 0 || (declined.size > 0 && this.sink.creditRetries !== 0);
   }
 
   creditGranted(): void {

@@ -31,6 +31,10 @@ export class DeliveryBuilder {
     return this.#draft.messages === 0;
   }
 
+  get runs(): number {
+    return this.#draft.runLengths.length;
+  }
+
   get full(): boolean {
     return this.messagesLeft <= 0 || this.bytesLeft <= 0;
   }
@@ -94,6 +98,11 @@ export class DeliveryBuilder {
     this.bytesLeft -= stored.length;
   }
 
+  /** Marks the run with this index as the start of a due retry, if that run was added. */
+  markDue(run: number): void {
+    if (run < this.runs) this.#draft.dueRuns.push(run);
+  }
+
   /** Marks all runs that were added so far as runs of quiet groups. */
   markQuiet(): void {
     this.#draft.quietRuns = this.#draft.runLengths.length;
@@ -130,6 +139,7 @@ function emptyDelivery(): Draft {
     suspectWeights: [],
     quietRuns: 0,
     stateRuns: [],
+    dueRuns: [],
     states: [],
     timerKeeping: 0,
     generation: 0,

@@ -211,7 +211,7 @@ export class GroupIntake {
     const { offset, sequence, count, timestamp, data, start, end } = run;
     pool.push(group.readAhead, offset, sequence, count, timestamp, data, start, end);
     group.readAheadMessages += count;
-    this.#groups.readAheadBytes += end - start;
+    this.#groups.countBytes(group, end - start);
   }
 
   /** If an operator has replaced the head, puts the replacement into the read-ahead. */

@@ -17,6 +17,7 @@ import { DelayHeap } from './collections/delay-heap.ts';
 import { DueRetries } from './collections/due-retries.ts';
 import { KeyQueue } from './collections/queues.ts';
 import { ReadyGroups } from './collections/ready-groups.ts';
+import { RetryQueue } from './collections/retry-queue.ts';
 import { NO_RUN } from './collections/run-pool.ts';
 import { SuspectQueue } from './collections/suspect-queue.ts';
 import type { DispatchContext } from './dispatch-context.ts';
@@ -44,6 +45,9 @@ export class GroupQueues {
   readonly ready: ReadyGroups = new ReadyGroups();
   /** Groups that wait for a read through their index. Resumed and returned groups come first. */
   readonly toRead: KeyQueue = new KeyQueue();
+  /** Due retries wait in these two in place of `ready` and `toRead`, and so pass the backlog. */
+  readonly retries: RetryQueue = new RetryQueue();
+  readonly retriesToRead: RetryQueue = new RetryQueue();
   readonly suspects: SuspectQueue = new SuspectQueue();
   /**
    * How many later messages a dead holder had of each group. One of them may be the cause, so they
@@ -66,6 +70,8 @@ export class GroupQueues {
   readonly leases: Map<number, Lease> = new Map();
   readonly deadlines: LeaseDeadlines = new LeaseDeadlines();
   readAheadBytes = 0;
+  /** The part of `readAheadBytes` that due retries have. */
+  retryBytes = 0;
   readonly #options: GroupQueuesOptions;
   readonly #gates: ((group: ActiveGroup) => boolean)[] = [];
 
@@ -102,7 +108,9 @@ export class GroupQueues {
     const row = rows.find(key);
     if (row < 0 || this.active.has(key) || this.delays.get(key) !== undefined) return null;
     if ((rows.flags(row) & (FLAG_BEHIND | FLAGS_BLOCKING)) !== FLAG_BEHIND) return null;
-    return this.create(key, rows.routeEpoch(row), rows.settled(row), rows.next(row), 'catchUp');
+    const group = this.create(key, rows.routeEpoch(row), rows.settled(row), rows.next(row), 'catchUp');
+    group.isRetry = this.#isRetry(row);
+    return group;
   }
 
   /** How many more messages of the group its holder can get now. */
@@ -143,7 +151,22 @@ export class GroupQueues {
       }
     }
     group.beginRead();
-    this.toRead.push(group.key, group.returned || group.missingMessages > 0);
+    if (group.isRetry) this.retriesToRead.push(group.key, group.readFrom, group.returned);
+    else this.toRead.push(group.key, group.returned || group.missingMessages > 0);
+  }
+
+  /** Sets aside a retry that its consumer does not take. Other retries get its part of the memory. */
+  decline(group: ActiveGroup, failures: number): void {
+    this.#endRetry(group);
+    this.declined.add(group.key, failures);
+    // Otherwise StateLoader would read no other states until this group is leased.
+    group.returned = false;
+  }
+
+  /** Call it when the group's read-ahead has grown by `bytes`. Negative: it has shrunk. */
+  countBytes(group: ActiveGroup, bytes: number): void {
+    this.readAheadBytes += bytes;
+    if (group.isRetry) this.retryBytes += bytes;
   }
 
   /**
@@ -156,6 +179,7 @@ export class GroupQueues {
     if (settings().steps && isAheadCounter(counter) !== (ahead !== null)) counter = nextCounter();
     const lease = new Lease(group, holder, counter, clock);
     lease.ahead = ahead;
+    this.#endRetry(group);
     group.lease = lease;
     group.returned = false;
     // If the group is still in the queue of ready groups, this makes Turns skip it there.
@@ -238,7 +262,7 @@ export class GroupQueues {
     if (messages < (pool.count[group.readAhead.first] as number)) pool.split(group.readAhead, messages);
     const run = pool.shift(group.readAhead);
     pool.append(group.inFlight, run);
-    this.readAheadBytes -= (pool.end[run] as number) - (pool.start[run] as number);
+    this.countBytes(group, (pool.start[run] as number) - (pool.end[run] as number));
     group.readAheadMessages -= messages;
     group.inFlightMessages += messages;
     group.lastInFlight = (pool.sequence[run] as number) + messages - 1;
@@ -319,7 +343,7 @@ export class GroupQueues {
 
   /**
    * Queues a group that is behind for a read, or as a suspect, unless it is blocked or delayed.
-   * With `atOnce`, it does not wait among the due retries.
+   * With `atOnce`, it does not wait for RetryAdmission.
    */
   wake(key: GroupKey, atOnce = false): void {
     const { rows } = this.#options.progress;
@@ -330,6 +354,7 @@ export class GroupQueues {
     if (group !== undefined) this.readOn(group);
     else if ((flags & FLAG_SUSPECT) !== 0) this.suspects.push(key, weightOf(rows.row(rows.find(key))));
     else if (!atOnce && this.#needsAdmission(key)) this.dueRetries.push(key, rows.failures(rows.find(key)));
+    else if (this.#isRetry(rows.find(key))) this.retriesToRead.push(key, rows.next(rows.find(key)));
     else this.toRead.push(key);
   }
 
@@ -372,6 +397,20 @@ export class GroupQueues {
     return state.lastSequenceOf(key) - settled <= limits.quietMessagesMax;
   }
 
+  /** True if the head has failed or was postponed. */
+  #isRetry(row: number): boolean {
+    const { rows } = this.#options.progress;
+    return rows.failures(row) > 0 || (rows.flags(row) & FLAG_POSTPONED) !== 0;
+  }
+
+  #endRetry(group: ActiveGroup): void {
+    if (!group.isRetry) return;
+    this.retryBytes -= this.#readAheadBytesOf(group);
+    group.isRetry = false;
+    // It has shared the read of another group. Its next read must not wait among the retries.
+    if (this.retriesToRead.has(group.key)) group.cancelRead();
+  }
+
   #needsAdmission(key: GroupKey): boolean {
     const { limits, progress, settings } = this.#options;
     if (progress.rows.retrying <= limits.retriesAtOnceMax || !settings().retryForMilliseconds) return false;
@@ -386,7 +425,9 @@ export class GroupQueues {
   #queueReady(group: ActiveGroup): void {
     if (group.queued || this.#isHeldBack(group)) return;
     group.queued = true;
-    this.ready.push(group.key, this.isQuiet(group), group.returned);
+    const { key, readAhead, returned } = group;
+    if (group.isRetry) this.retries.push(key, this.#options.pool.offset[readAhead.first] as number, returned);
+    else this.ready.push(key, this.isQuiet(group), returned);
   }
 
   #queueFor({ group, holder, counter }: Lease): void {
@@ -430,12 +471,17 @@ export class GroupQueues {
     progress.touch(key);
   }
 
-  #releaseReadAhead(group: ActiveGroup): void {
+  #readAheadBytesOf({ readAhead }: ActiveGroup): number {
     const { pool } = this.#options;
-    for (let run = group.readAhead.first; run !== NO_RUN; run = pool.next[run] as number) {
-      this.readAheadBytes -= (pool.end[run] as number) - (pool.start[run] as number);
-    }
-    pool.releaseAll(group.readAhead);
+    let bytes = 0;
+    for (let run = readAhead.first; run !== NO_RUN; run = pool.next[run] as number)
+      bytes += (pool.end[run] as number) - (pool.start[run] as number);
+    return bytes;
+  }
+
+  #releaseReadAhead(group: ActiveGroup): void {
+    this.countBytes(group, -this.#readAheadBytesOf(group));
+    this.#options.pool.releaseAll(group.readAhead);
     group.readAheadMessages = 0;
   }
 }

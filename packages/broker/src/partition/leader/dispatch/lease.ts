@@ -25,6 +25,8 @@ export class Lease {
   suspectWeight = 0;
   /** When the head, which comes alone, was first postponed; milliseconds of `delayTime`. */
   aloneSince: number | null = null;
+  /** For the lease of a due retry: the sequence that was settled at its start. */
+  retriesAfter: number | null = null;
   /** True if the group is paused. The holder can settle its messages, but gets no more. */
   paused = false;
   /**

@@ -2,7 +2,10 @@
 export const defaultSubscriptionLimits = {
   /** Sessions that are attached or can still resume. More are refused with TOO_MANY_CONSUMERS. */
   consumersMax: 1_000,
-  /** Bytes that are read ahead (read but not delivered). At this limit the scan waits. */
+  /**
+   * Bytes that are read ahead (read but not delivered). At this limit the scan waits. Due retries
+   * may have as many bytes again.
+   */
   readAheadBytesMax: 2_097_152,
   /**
    * A higher limit for the bytes that are read ahead. It applies while the scan searches for quiet

@@ -83,6 +83,8 @@ export class RecordScan {
   /** A step of the scan that has to wait. */
   readonly #slowStep: Round;
   #groupsReading = 0;
+  /** Due retries and other groups are read in turns. */
+  #isRetryNext = true;
 
   constructor(options: RecordScanOptions) {
     this.#options = options;
@@ -159,9 +161,21 @@ export class RecordScan {
     return true;
   }
 
+  /** Due retries and other groups each have their own limit, so neither keeps the other unread. */
+  get #otherBytes(): number {
+    const { groups } = this.#options;
+    return groups.readAheadBytes - groups.retryBytes;
+  }
+
   get #isFull(): boolean {
+    return this.#otherBytes >= this.#options.readLimits.readAheadBytesMax;
+  }
+
+  get #hasRoomForRetries(): boolean {
     const { groups, readLimits } = this.#options;
-    return groups.readAheadBytes >= readLimits.readAheadBytesMax;
+    return (
+      groups.retryBytes < readLimits.readAheadBytesMax && groups.readAheadBytes < readLimits.searchBytesMax
+    );
   }
 
   /** True if the scan searches for a quiet group, and so continues despite a full read-ahead. */
@@ -175,11 +189,20 @@ export class RecordScan {
 
   /** True if a group is queued for a read, and the limits allow that read now. */
   get canReadGroups(): boolean {
+    const { kept, limits } = this.#options;
+    if (this.#groupsReading >= limits.catchUpReadsMax || kept.mustWait) return false;
+    return this.#canReadRetry || this.#canReadOther;
+  }
+
+  get #canReadRetry(): boolean {
+    return this.#options.groups.retriesToRead.length > 0 && this.#hasRoomForRetries;
+  }
+
+  get #canReadOther(): boolean {
     const { toRead, ready, readAheadBytes } = this.#options.groups;
     const { searchBytesMax } = this.#options.readLimits;
     const { catchUpReadsMax } = this.#options.limits;
-    if (toRead.length === 0 || this.#groupsReading >= catchUpReadsMax) return false;
-    if (this.#options.kept.mustWait) return false;
+    if (toRead.length === 0) return false;
     // A group that was given back is read even if newer messages have filled the read-ahead.
     const isDue =
       toRead.hasUrgent && ready.returnedLength < catchUpReadsMax && readAheadBytes < searchBytesMax;
@@ -188,8 +211,7 @@ export class RecordScan {
 
   /** True if a group can be read for one turn although the read-ahead is full. */
   get #readsTurns(): boolean {
-    const { groups, readLimits } = this.#options;
-    return this.#takesTurns && groups.readAheadBytes * TURNS_PART < readLimits.searchBytesMax;
+    return this.#takesTurns && this.#otherBytes * TURNS_PART < this.#options.readLimits.searchBytesMax;
   }
 
   /**
@@ -205,8 +227,8 @@ export class RecordScan {
   }
 
   /** The most messages that the group can have read ahead after a read through its index. */
-  #messagesMax({ located, turnMessages }: ActiveGroup): number {
-    if (!this.#takesTurns || !this.#isFull || !located) return Number.POSITIVE_INFINITY;
+  #messagesMax({ isRetry, located, turnMessages }: ActiveGroup): number {
+    if (isRetry || !this.#takesTurns || !this.#isFull || !located) return Number.POSITIVE_INFINITY;
     return Math.max(turnMessages, this.#options.limits.quietMessagesMax);
   }
 
@@ -216,8 +238,10 @@ export class RecordScan {
     let gave = false;
     this.#beginRound();
     while (this.canReadGroups) {
-      if (this.#roundGroups > 0) this.#roundGroups--;
-      const group = this.#begin(groups.toRead.shift());
+      const isRetry: boolean = this.#canReadRetry && (this.#isRetryNext || !this.#canReadOther);
+      this.#isRetryNext = !isRetry;
+      if (!isRetry && this.#roundGroups > 0) this.#roundGroups--;
+      const group = this.#begin((isRetry ? groups.retriesToRead : groups.toRead).shift(), isRetry);
       if (group === null) continue;
       const found = log.readMemory(group.readFrom, readLimits.groupBytesMax, group.key);
       if (found !== null) this.#take(group, found);
@@ -316,9 +340,14 @@ export class RecordScan {
     return this.#options.term.pause(RETRY_MILLISECONDS);
   }
 
-  /** Starts the read of a group from `toRead`. Returns null if the group no longer needs it. */
-  #begin(key: GroupKey): ActiveGroup | null {
+  /** Starts the read of a group from one of the two queues. Returns null if it needs none. */
+  #begin(key: GroupKey, isRetry: boolean): ActiveGroup | null {
     const group = this.#waiting(key);
+    if (group !== null && group.isRetry !== isRetry) {
+      // By now, the group belongs in the other queue.
+      this.#options.groups.readOn(group);
+      return null;
+    }
     if (group === null || group.readAheadMessages > 0) {
       this.#options.groups.active.get(key)?.cancelRead();
       return null;
@@ -405,7 +434,7 @@ export class RecordScan {
   }
 
   /**
-   * Takes the group's runs from an entry, and also the runs of other groups in `toRead`. An entry
+   * Takes the group's runs from an entry, and also the runs of other queued groups. An entry
    * can hold hundreds of groups, and a separate read for each group would take minutes. Returns
    * false if GroupIntake.readByIndex has returned false for `group`.
    */
@@ -413,30 +442,41 @@ export class RecordScan {
     const { groups, intake, acrossTerms, window, pool } = this.#options;
     const run = this.#runs;
     const sharing = new Set<ActiveGroup>();
+    const { readFrom } = group;
     let whole = true;
     pool.passed(entry.data);
     for (run.open(entry); run.next(); ) {
       if (run.offset >= window.end) break;
-      if (run.key !== group.key && !groups.toRead.has(run.key)) continue;
+      // Retries share only the read of an older retry, so that they keep the order of their round.
+      const isRetry = group.isRetry && run.offset >= readFrom && this.#sharesAsRetry(run.key);
+      if (run.key !== group.key && !isRetry && !groups.toRead.has(run.key)) continue;
       acrossTerms.recordsRead += run.count;
-      if (run.key !== group.key) this.#share(run, sharing);
+      if (run.key !== group.key) this.#share(run, sharing, isRetry);
       else whole &&= intake.readByIndex(group, run, this.#messagesMax(group));
     }
     for (const other of sharing) other.readFrom = Math.min(run.entryEnd, window.end);
     return whole;
   }
 
+  /** An active group might have taken an earlier run of the entry, so it must see the later ones. */
+  #sharesAsRetry(key: GroupKey): boolean {
+    const { active, retriesToRead } = this.#options.groups;
+    return retriesToRead.length > 0 && retriesToRead.has(key) && (this.#hasRoomForRetries || active.has(key));
+  }
+
   /**
-   * Gives a run to its group in `toRead`, if the group can use the run now. `sharing` collects the
+   * Gives a run to its queued group, if the group can use the run now. `sharing` collects the
    * groups that have taken all their runs of this entry, and so do not need to read it again.
    */
-  #share(run: RecordRun, sharing: Set<ActiveGroup>): void {
+  #share(run: RecordRun, sharing: Set<ActiveGroup>, isRetry: boolean): void {
     const { groups, intake } = this.#options;
     const group = this.#waiting(run.key);
     if (group === null) return;
-    const { searchBytesMax, readAheadBytesMax } = this.#options.readLimits;
-    const bytesMax = group.returned && group.readAheadMessages === 0 ? searchBytesMax : readAheadBytesMax;
-    const hasBytes = groups.readAheadBytes < bytesMax || this.#readsTurns;
+    const { searchBytesMax } = this.#options.readLimits;
+    const isUrgent = group.returned && group.readAheadMessages === 0;
+    const hasBytes = group.isRetry
+      ? isRetry && this.#hasRoomForRetries
+      : (isUrgent ? groups.readAheadBytes < searchBytesMax : !this.#isFull) || this.#readsTurns;
     const isFull = !hasBytes || groups.allowanceOf(group) <= group.readAheadMessages;
     if (isFull || !intake.continues(group, run)) {
       sharing.delete(group);

@@ -106,7 +106,11 @@ export class RetryAdmission {
   /** Returns true while the other groups have much work. */
   #noteLoad(now: number, waitingRetries: number): boolean {
     const { groups, partitionCount, progress, state, window } = this.#options;
-    const queued = groups.ready.length + groups.declined.size + groups.toRead.length;
+    const { declined, ready, retries, retriesToRead, toRead } = groups;
+    const queued = [ready, toRead, retries, retriesToRead].reduce(
+      (sum, { length }) => sum + length,
+      declined.size,
+    );
     const othersWait = window.end < state.nextOffset || queued > waitingRetries;
     let perSecond = 0;
     if (now - this.#sample.at >= SAMPLE_MILLISECONDS) {
@@ -139,7 +143,8 @@ export class RetryAdmission {
     const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
     const group = isSuspect ? null : groups.createFromRow(key);
     if (group === null) return false;
-    // It must not use the credit that consumers keep for quiet groups.
+    // It waits among the busy groups, and so can't use the credit that consumers keep for quiet ones.
+    group.isRetry = false;
     group.hadTurn = true;
     groups.readOn(group);
     this.#admitted.set(group, group.settled);

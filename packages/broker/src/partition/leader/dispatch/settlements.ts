@@ -214,17 +214,20 @@ export class Settlements {
   #release(group: ActiveGroup): null {
     const { groups, progress } = this.#options;
     const { key } = group;
+    // The row no longer shows that the head was postponed.
+    const isRetry = group.lease?.retriesAfter === group.settled;
     groups.leaveToIndex(group);
     // A suspect is read only when a consumer takes it.
     const isSuspect = (progress.rows.flagsOf(key) & FLAG_SUSPECT) !== 0;
     // When many busy groups wait, they are read faster in the normal queue, where they share reads.
-    const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group);
+    const waits = groups.toRead.length >= RETURNED_BUSY_MAX && !groups.isQuiet(group) && !isRetry;
     const again = isSuspect || (waits && group.singleMessages === 0) ? null : groups.createFromRow(key);
     if (again !== null) {
       again.hadTurn = group.hadTurn;
       again.turnMessages = group.turnMessages;
       again.singleMessages = group.singleMessages;
       again.returned = true;
+      again.isRetry ||= isRetry;
     }
     groups.wake(key);
     return null;

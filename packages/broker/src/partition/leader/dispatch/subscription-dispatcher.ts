@@ -86,6 +86,7 @@ export interface OperatorCommand {
  * - turn: The messages that a group delivers under one lease, before it queues again.
  * - quiet: A group with few unsettled messages that has had no turn since it was last empty.
  * - busy: A group that is not quiet. Quiet groups are delivered before busy groups.
+ * - due retry: A head that failed or was postponed, and whose delay is over.
  * - declined: A group whose head had an earlier attempt, and that waits for a consumer who takes it.
  * - reserve: Credit that a consumer keeps for quiet groups, and that busy groups cannot use.
  * - generation: A subscription's life from one reset to the next. A reset ends all leases.

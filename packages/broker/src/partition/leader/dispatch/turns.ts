@@ -30,7 +30,10 @@ export interface TurnsOptions extends Pick<DispatchContext, 'applied' | 'pool' |
   readonly timers: TimerTurns | null;
 }
 
-/** Delivers to each consumer with credit: ready groups, and more of the groups that it holds. */
+/**
+ * Delivers to each consumer with credit: ready groups, and more of the groups that it holds. While
+ * both wait, due retries and first attempts take turns.
+ */
 export class Turns {
   readonly #options: TurnsOptions;
   readonly #groups: GroupQueues;
@@ -40,6 +43,10 @@ export class Turns {
   #firstForSuspects = 0;
   /** How many more retries the current delivery may have. */
   #retriesLeft = 0;
+  /** The declined retries that the current delivery may have. The next one is at the end. */
+  readonly #wantedAgain: GroupKey[] = [];
+  /** False if the last lease was that of a due retry. */
+  #isRetryNext = true;
 
   constructor(options: TurnsOptions) {
     this.#options = options;
@@ -51,9 +58,9 @@ export class Turns {
    * more (see Pace). Returns false if nothing was delivered.
    */
   round(consumers: readonly LeaseHolder[]): boolean {
-    const { declined, ready, suspects, wanting } = this.#groups;
+    const { declined, ready, retries, suspects, wanting } = this.#groups;
     const isRetryWanted = declined.size > 0 && consumers.some((one) => this.#retriesFor(one) > 0);
-    const available = (): number => ready.length + (isRetryWanted ? declined.size : 0);
+    const available = (): number => ready.length + retries.length + (isRetryWanted ? declined.size : 0);
     let delivered = false;
     if (suspects.length > 0) this.#grantSuspects(consumers.filter(({ hasCredit }) => hasCredit));
     if (available() > 0) {
@@ -82,22 +89,28 @@ export class Turns {
   }
 
   /**
-   * Delivers quiet groups on the consumers' reserves, if no consumer has other credit. The consumer
-   * with the shortest expected wait comes first. Consumers with a much longer wait get nothing.
+   * Delivers quiet groups and due retries on the consumers' reserves, if no consumer has other
+   * credit. The shortest expected wait comes first. Consumers with a much longer one get nothing.
    */
   #useReserves(consumers: readonly LeaseHolder[]): boolean {
-    const { ready } = this.#groups;
-    if (ready.quietLength === 0 || consumers.some((consumer) => consumer.hasCredit)) return false;
+    const { declined, ready, retries } = this.#groups;
+    if (ready.quietLength + retries.length + declined.size === 0) return false;
+    if (consumers.some((consumer) => consumer.hasCredit)) return false;
     if (!consumers.some((consumer) => consumer.hasReserve)) return false;
     const busy = consumers.map((consumer) => ({ consumer, milliseconds: consumer.busyMilliseconds }));
     busy.sort((a, b) => a.milliseconds - b.milliseconds);
     const most = (busy[0]?.milliseconds ?? 0) * BUSIER_TIMES + BUSIER_MILLISECONDS;
     let delivered = false;
     for (const { consumer, milliseconds } of busy) {
-      while (milliseconds <= most && consumer.hasReserve && ready.quietLength > 0) {
-        this.#builder.begin(1, 1);
-        this.#retriesLeft = this.#retriesFor(consumer);
-        if (this.#lease(ready.shift(true), consumer, 1)) this.#builder.markQuiet();
+      if (milliseconds > most || !consumer.hasReserve) continue;
+      this.#allowRetries(consumer, 1);
+      while (consumer.hasReserve && (ready.quietLength > 0 || this.#isRetryTurn)) {
+        const isRetry = this.#isRetryTurn;
+        // A handler that has postponed a whole task must get a whole one again.
+        const task = (isRetry && consumer.sink.taskMessages) || 1;
+        this.#builder.begin(task, this.#bytesMax(task), task);
+        if (this.#lease(isRetry ? this.#nextRetry() : ready.shift(true), consumer, 1))
+          this.#builder.markQuiet();
         if (this.#send(consumer)) delivered = true;
       }
     }
@@ -109,18 +122,19 @@ export class Turns {
     const { leases, ready } = this.#groups;
     const builder = this.#builder;
     const task = sink.taskMessages || 1;
-    const bytesMax = this.#options.readLimits.deliveryBytesMax * (task > 1 ? TASK_DELIVERY_TIMES : 1);
-    builder.begin(sink.creditMessages, Math.min(sink.creditBytes, bytesMax), task);
-    this.#retriesLeft = this.#retriesFor(consumer);
+    builder.begin(sink.creditMessages, Math.min(sink.creditBytes, this.#bytesMax(task)), task);
+    this.#allowRetries(consumer, Math.min(share, sink.creditMessages));
     // Suspects come first: no other consumer can get them, so they must not wait for other groups.
     for (const lease of consumer.suspects) if (!builder.full) this.#takeMore(lease);
     // New groups come next and share the credit, because the consumer handles groups in parallel.
     const most = Math.ceil(sink.creditMessages / GROUPS_TOGETHER);
-    let given = this.#groups.declined.size === 0 ? 0 : this.#leaseDeclined(consumer, share, most);
-    // Only the first runs of a delivery can be marked as quiet.
-    for (let quiet = given === 0; given < share && !builder.full && ready.length > 0; ) {
-      quiet &&= ready.nextIsQuiet;
-      if (!this.#lease(ready.shift(), consumer, most)) continue;
+    let given = 0;
+    // Only the first runs of a delivery can be marked as quiet. Due retries count as quiet.
+    for (let quiet = true; given < share && !builder.full; ) {
+      const isRetry = this.#isRetryTurn;
+      if (!isRetry && ready.length === 0) break;
+      quiet &&= isRetry || ready.nextIsQuiet;
+      if (!this.#lease(isRetry ? this.#nextRetry() : ready.shift(), consumer, most)) continue;
       if (quiet) builder.markQuiet();
       given++;
     }
@@ -141,26 +155,41 @@ export class Turns {
     return limit ?? Number.POSITIVE_INFINITY;
   }
 
+  #bytesMax(taskMessages: number): number {
+    return this.#options.readLimits.deliveryBytesMax * (taskMessages > 1 ? TASK_DELIVERY_TIMES : 1);
+  }
+
+  get #isRetryTurn(): boolean {
+    const { ready, retries } = this.#groups;
+    return (this.#isRetryNext || ready.length === 0) && retries.length + this.#wantedAgain.length > 0;
+  }
+
+  #nextRetry(): GroupKey {
+    return this.#wantedAgain.pop() ?? this.#groups.retries.shift();
+  }
+
   /**
-   * Leases up to `share` retries that were declined before, and returns their number. One whose
-   * head or state must be read first keeps its place, but does not hold up the others.
+   * Notes how many retries the consumer takes, and picks up to `share` declined ones for it. One
+   * whose head or state must be read first keeps its place, but does not hold up the others.
    */
-  #leaseDeclined(consumer: LeaseHolder, share: number, most: number): number {
+  #allowRetries(consumer: LeaseHolder, share: number): void {
     const { active, declined } = this.#groups;
-    let given = 0;
+    this.#retriesLeft = this.#retriesFor(consumer);
+    if (this.#wantedAgain.length > 0) this.#wantedAgain.length = 0;
+    if (declined.size === 0) return;
     let left = Math.min(share, this.#retriesLeft);
     for (const key of declined) {
-      if (left === 0 || this.#builder.full) break;
+      if (left <= 0) break;
       if (this.#isBeingRead(key)) continue;
       const group = active.get(key);
+      if (group?.phase === 'catchUp' && group.empty) group.isRetry = true;
       if (group !== undefined) this.#groups.readOn(group);
-      const isLeased = this.#lease(key, consumer, most);
-      if (isLeased) given++;
+      if (group?.queued === true) this.#wantedAgain.push(key);
       // A read that begins here counts too, so that one round does not read all these groups.
-      if (isLeased || this.#isBeingRead(key)) left--;
+      if (group?.queued === true || this.#isBeingRead(key)) left--;
       else declined.delete(key);
     }
-    return given;
+    this.#wantedAgain.reverse();
   }
 
   #isBeingRead(key: GroupKey): boolean {
@@ -177,9 +206,7 @@ export class Turns {
     const attempt = this.#attempts(group, group.settled + 1);
     const isRetry = attempt > 1;
     if (isRetry && this.#retriesLeft <= 0) {
-      this.#groups.declined.add(key, attempt - 1);
-      // Otherwise StateLoader would read no other states until this group is leased.
-      group.returned = false;
+      this.#groups.decline(group, attempt - 1);
       return false;
     }
     const stored = this.#stateFor(group);
@@ -188,13 +215,20 @@ export class Turns {
       return false;
     }
     const { timers } = this.#options;
+    const isDue = group.isRetry || (isRetry && this.#groups.declined.has(key));
     const lease =
       timers === null || stored === null
         ? this.#groups.grantLease(group, consumer)
         : timers.grantLease(group, consumer, stored);
     if (lease === null) return false;
     if (isRetry) this.#retriesLeft--;
+    this.#isRetryNext = !isDue;
+    const firstRun = this.#builder.runs;
     this.#take(lease, most);
+    if (isDue) {
+      lease.retriesAfter = group.settled;
+      this.#builder.markDue(firstRun);
+    }
     return true;
   }
 

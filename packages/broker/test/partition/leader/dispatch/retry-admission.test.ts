@@ -63,7 +63,9 @@ it('speeds up under load when the retries succeed', async () => {
 
 it('holds no retry back without a time of retries', async () => {
   const { retriesIn } = await setUp(100, 0);
-  expect(await retriesIn(RETRYING / HANDLERS)).toHaveLength(RETRYING);
+  // They take turns with the 100 healthy groups.
+  expect(await retriesIn(4)).toHaveLength(2 * HANDLERS);
+  expect(await retriesIn(6)).toHaveLength(6 * HANDLERS);
 });
 
 it('gives every second turn to a head with few failures', () => {
