@@ -295,6 +295,16 @@ groups:
             has a frozen consumer: it is connected, but does not answer.
           runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
 
+      # The counter leaves out single deaths. Labels have no group names, so `doctor` gives the group.
+      - alert: SeriatimConsumersDying
+        expr: sum by (job, topic, subscription) (increase(seriatim_subscription_repeated_deaths_total[30m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Consumers of subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            keep dying or hanging. To see which group they held, run: npx seriatim doctor
+          runbook_url: docs/operating/runbooks/topics.md#36-consumers-keep-dying
+
       # A new leader needs a minute to see that a group is stuck. The range covers that.
       - alert: SeriatimHandlersStuck
         expr: max_over_time(seriatim:stuck_groups:last_known[3m]) > 0
@@ -303,7 +313,7 @@ groups:
         annotations:
           summary: >-
             Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
-            has handlers that hang. Stuck groups: {{ $value }}.
+            has handlers that hang or run long. Stuck groups: {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
 
       # A busy subscription always has some retrying groups. So the age counts, not the number.

@@ -298,6 +298,11 @@ tests:
         values: "_x3 1x2 stale"
       - series: 'seriatim_subscription_frozen_consumers{job="seriatim", instance="2", topic="t", subscription="s"}'
         values: "_x3 1x2 stale"
+      - series: 'seriatim_subscription_repeated_deaths_total{job="seriatim", instance="1", topic="t", subscription="s"}'
+        values: "0x4 1x40"
+      # This node has counted deaths long ago, and restarts.
+      - series: 'seriatim_subscription_repeated_deaths_total{job="seriatim", instance="2", topic="t", subscription="s"}'
+        values: "7x2 0x40"
       # The leader changes in minute 8.
       - series: 'seriatim_subscription_stuck_groups{job="seriatim", instance="1", topic="t", subscription="s"}'
         values: "2x7 0 2x10 0x10"
@@ -326,12 +331,21 @@ tests:
               summary: "Subscription s of topic t has a frozen consumer: it is connected, but does not answer."
               runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
       - { alertname: SeriatimConsumerFrozen, eval_time: 6m, exp_alerts: [] }
+      - { alertname: SeriatimConsumersDying, eval_time: 4m, exp_alerts: [] }
+      - alertname: SeriatimConsumersDying
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
+            exp_annotations:
+              summary: "Consumers of subscription s of topic t keep dying or hanging. To see which group they held, run: npx seriatim doctor"
+              runbook_url: docs/operating/runbooks/topics.md#36-consumers-keep-dying
+      - { alertname: SeriatimConsumersDying, eval_time: 35m, exp_alerts: [] }
       - alertname: SeriatimHandlersStuck
         eval_time: 9m
         exp_alerts:
           - exp_labels: { severity: warning, job: seriatim, topic: t, subscription: s }
             exp_annotations:
-              summary: "Subscription s of topic t has handlers that hang. Stuck groups: 2."
+              summary: "Subscription s of topic t has handlers that hang or run long. Stuck groups: 2."
               runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
       - { alertname: SeriatimGroupsRetrying, eval_time: 4m, exp_alerts: [] }
       - alertname: SeriatimGroupsRetrying

@@ -244,6 +244,14 @@ groups:
             Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
             has a frozen consumer: it is connected, but does not answer.
           runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
+      - alert: SeriatimConsumersDying
+        expr: sum by (job, topic, subscription) (increase(seriatim_subscription_repeated_deaths_total[30m])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: >-
+            Consumers of subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
+            keep dying or hanging. To see which group they held, run: npx seriatim doctor
+          runbook_url: docs/operating/runbooks/topics.md#36-consumers-keep-dying
       - alert: SeriatimHandlersStuck
         expr: max_over_time(seriatim:stuck_groups:last_known[3m]) > 0
         for: 5m
@@ -251,7 +259,7 @@ groups:
         annotations:
           summary: >-
             Subscription {{ $labels.subscription }} of topic {{ $labels.topic }}
-            has handlers that hang. Stuck groups: {{ $value }}.
+            has handlers that hang or run long. Stuck groups: {{ $value }}.
           runbook_url: docs/operating/runbooks/topics.md#6-a-consumer-is-stuck
       - alert: SeriatimGroupsRetrying
         expr: seriatim:oldest_message_seconds:last_known{state="retrying"} > 120

@@ -263,6 +263,8 @@ export interface SubscriptionStanding {
   readonly failures: number;
   /** Stored dead letters, counted like `failures`. */
   readonly deadLetters: number;
+  /** Deaths of consumers that followed two others within an hour, counted like `failures`. */
+  readonly repeatedDeaths: number;
   /** Absent if there is no recent one. See {@link PartitionDispatch.survey}. */
   readonly survey?: BacklogSurvey | undefined;
   /** Absent for a subscription without steps. */

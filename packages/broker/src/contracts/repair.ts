@@ -29,6 +29,8 @@ export interface SubscriptionFigures
   readonly causes: readonly CauseFigures[];
   /** Absent if no group is stuck. */
   readonly stuck?: StuckGroups | undefined;
+  /** Absent unless consumers keep dying. A node of 0.2.0 never reports it. */
+  readonly deaths?: RepeatedDeaths | undefined;
   /** Absent if retention waits for no message of the subscription. */
   readonly kept?: KeptMessages | undefined;
   /** True if a leader has not looked for those messages yet. */
@@ -57,6 +59,17 @@ export interface StuckGroups {
   readonly group: string;
   readonly consumer: string;
   readonly milliseconds: number;
+}
+
+/** The recent deaths of consumers. A consumer that hung counts too. */
+export interface RepeatedDeaths {
+  /** There may have been more. */
+  readonly count: number;
+  /** A group that was held at the most of them, and at how many. */
+  readonly group: string;
+  readonly held: number;
+  /** The groups that were held that often. */
+  readonly groups: number;
 }
 
 /** A parked or retrying group, as a repair found it at its start. */

@@ -52,7 +52,7 @@ function metrics(): NodeMetrics {
     cachedBytes: () => 10,
   } as unknown as ShardHost;
   const standings = () => [
-    { subscription: 6, unsettled: 40, lost: 0, parked: 2, failures: 0, deadLetters: 0 },
+    { subscription: 6, unsettled: 40, lost: 0, parked: 2, failures: 0, deadLetters: 0, repeatedDeaths: 0 },
   ];
   const partition = {
     shard,

@@ -31,7 +31,7 @@ const LINES: {
   parked: (event) =>
     `${messageOf(event)} is parked, and its group waits for an operator: ${reasonInOneLine(event.reason)}`,
   slow: (event) =>
-    `the handler of ${messageOf(event)} has run for ${event.milliseconds} ms, and its group waits; handlerTimeout sets a limit`,
+    `the handler of ${messageOf(event)} has run for ${event.milliseconds} ms, and its group waits; handlerTimeout sets a limit, and handlerWarning the time of this warning`,
   fellBehind: ({ topic, partition, group, firstSequence, lastSequence }) =>
     group === ''
       ? `retention removed up to ${count(lastSequence - firstSequence + 1, 'message')} of partition ${partition} in topic ${topic} that this subscription has not handled`

@@ -6,7 +6,13 @@ import type { CredentialReport } from '../../contracts/credentials.ts';
 import type { MemoryReport } from '../../contracts/memory.ts';
 import type { ClockHealth } from '../../contracts/node-time.ts';
 import type { IdHolder } from '../../contracts/partition.ts';
-import type { CauseFigures, KeptMessages, StuckGroups, SubscriptionFigures } from '../../contracts/repair.ts';
+import type {
+  CauseFigures,
+  KeptMessages,
+  RepeatedDeaths,
+  StuckGroups,
+  SubscriptionFigures,
+} from '../../contracts/repair.ts';
 import type { SleepDamage } from '../../contracts/sleep-damage.ts';
 import type { RecentStalls } from '../../contracts/stalls.ts';
 import type { OutboxFigures } from '../../contracts/steps.ts';
@@ -156,6 +162,7 @@ function add(a: SubscriptionFigures, b: SubscriptionFigures, plus: Plus): Subscr
     causes: addCauses(a.causes, b.causes, plus),
     retryingCauses: addCauses(a.retryingCauses, b.retryingCauses, plus),
     stuck: addStuck(a.stuck, b.stuck, plus),
+    deaths: addDeaths(a.deaths, b.deaths, plus),
     kept: addKept(a.kept, b.kept, plus),
     keptUnknown: a.keptUnknown || b.keptUnknown,
     deadLetterCause: a.deadLetterCause ?? b.deadLetterCause,
@@ -193,6 +200,18 @@ function addStuck(
 ): StuckGroups | undefined {
   if (a === undefined || b === undefined) return a ?? b;
   return { ...(a.milliseconds >= b.milliseconds ? a : b), groups: plus(a.groups, b.groups) };
+}
+
+/** Several partitions can see the same death, so the counts don't add up. */
+function addDeaths(
+  a: RepeatedDeaths | undefined,
+  b: RepeatedDeaths | undefined,
+  plus: Plus,
+): RepeatedDeaths | undefined {
+  if (a === undefined || b === undefined) return a ?? b;
+  const most = a.held >= b.held ? a : b;
+  const groups = a.held === b.held ? plus(a.groups, b.groups) : most.groups;
+  return { ...most, count: Math.max(a.count, b.count), groups };
 }
 
 /** The group is that of the worse part: one that refuses, else the fuller, else the more overdue. */

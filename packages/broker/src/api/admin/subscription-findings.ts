@@ -1,7 +1,7 @@
 /** Says why a subscription's messages are not handled. Each trouble has its own finding. */
 import type { Finding, SubscriptionSummary } from '@seriatim/protocol';
 import { about, count } from '@seriatim/protocol/words';
-import type { CauseFigures, SubscriptionFigures } from '../../contracts/repair.ts';
+import type { CauseFigures, RepeatedDeaths, SubscriptionFigures } from '../../contracts/repair.ts';
 import type { FrozenConsumer } from '../consume/frozen-consumers.ts';
 import { finding } from './findings.ts';
 
@@ -25,6 +25,13 @@ export interface ReportedSubscription
 export function* subscriptionFindings(one: ReportedSubscription): Generator<Finding> {
   const { topic, name, groupsParked, groupsRetrying, parkedMessages, lost, stuck, deadLetterCause } = one;
   yield* frozenFindings(one);
+  if (one.deaths !== undefined) {
+    yield finding(
+      36,
+      `Consumers of subscription ${name} of ${topic} keep dying or hanging, at least ${one.deaths.count} times recently. ${heldText(one.deaths)}`,
+      `Find out from their logs why they end. If a message is the cause, pause its group: npx seriatim subscription pause ${topic} ${name} --group GROUP`,
+    );
+  }
   if (groupsParked > 0) {
     yield finding(
       7,
@@ -44,7 +51,7 @@ export function* subscriptionFindings(one: ReportedSubscription): Generator<Find
     yield finding(
       6,
       `${has(one, stuck.groups, 'stuck group')}. Consumer ${stuck.consumer} has held ${JSON.stringify(stuck.group)} for ${about(stuck.milliseconds)} without an acknowledgement.`,
-      'Its handler may hang. Restart that consumer, and set handlerTimeout. If handlers need that long, raise the lease time of the subscription.',
+      'If handlers need that long, set the lease time of the subscription to half of their longest run. Otherwise the handler hangs, so restart that consumer, and set handlerTimeout.',
     );
   }
   if (deadLetterCause !== undefined) {
@@ -80,6 +87,13 @@ function retryingFinding(one: ReportedSubscription): Finding {
   );
 }
 
+function heldText({ group, groups, held }: RepeatedDeaths): string {
+  if (held < 2) return 'No group stands out.';
+  const first = group === '' ? 'messages without a group' : `group ${JSON.stringify(group)}`;
+  if (groups === 1) return `At ${held} of these deaths they held ${first}, more often than any other group.`;
+  return `They held ${first} and ${count(groups - 1, 'other group')} at ${held} deaths each, so the cause can be any of these, or none.`;
+}
+
 function* frozenFindings(one: ReportedSubscription): Generator<Finding> {
   const { frozen = [] } = one;
   if (frozen[0] === undefined) return;
@@ -108,7 +122,9 @@ function* backlogFindings(one: ReportedSubscription): Generator<Finding> {
     if (one.frozen?.length) return;
     yield finding(6, `${backlog} and no consumer.`, 'Start a consumer, or delete the subscription.');
   } else if (isOld(age)) {
-    const advice = 'Look at its slowest groups, or add consumers.';
+    const advice = isOld(ready)
+      ? 'Look at its slowest groups, or add consumers.'
+      : 'Its group is running. Unless handlers need that long, look at its slowest groups.';
     yield finding(6, `${backlog}. The oldest has waited ${about(age)}.`, advice);
   }
 }

@@ -86,6 +86,11 @@ export function subscriptionMetrics(node: OpenNode): PulledMetric[] {
       'Messages that went to the dead-letter topic since the start, in partitions led here.',
       totalOf(node, 'deadLetters'),
     ),
+    counter(
+      'seriatim_subscription_repeated_deaths_total',
+      'Times since the start that a consumer died or hung with messages, after two such deaths within an hour. Each partition led here counts the deaths that it sees.',
+      totalOf(node, 'repeatedDeaths'),
+    ),
     gauge(
       'seriatim_retention_overdue',
       'Messages that stay beyond the retention time because the subscription has not settled them or an earlier one, in partitions led here.',
@@ -214,7 +219,10 @@ function byState(
  * Adds up what the leaders have counted between scrapes. A plain sum would fall when a leadership
  * ends, and Prometheus would take all that is left for a rise.
  */
-function totalOf({ partitions, state }: OpenNode, figure: 'failures' | 'deadLetters'): Series {
+function totalOf(
+  { partitions, state }: OpenNode,
+  figure: 'failures' | 'deadLetters' | 'repeatedDeaths',
+): Series {
   const totals = new Map<SubscriptionId, number>();
   const scraped = new WeakMap<Partition, ReadonlyMap<SubscriptionId, number>>();
   return by(['topic', 'subscription'], function* () {

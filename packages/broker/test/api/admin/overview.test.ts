@@ -187,6 +187,36 @@ test('has a finding for dead letters, and a note for retries whose age is unknow
   expect(notes.map(({ problem }) => problem)).toEqual(['Subscription s of t has 2 retrying groups.']);
 });
 
+test.each([
+  ['a', 4, 1, 'At 4 of these deaths they held group "a", more often than any other group.'],
+  ['', 4, 1, 'At 4 of these deaths they held messages without a group, more often than any other group.'],
+  ['b', 1, 2, 'No group stands out.'],
+  [
+    'b',
+    3,
+    2,
+    'They held group "b" and 2 other groups at 3 deaths each, so the cause can be any of these, or none.',
+  ],
+])('says which group dying consumers held: "%s" at %i deaths', (group, held, groups, text) => {
+  const other = { count: 5, group: 'b', held: Math.min(3, held), groups: 1 };
+  // The last part is from a node of 0.2.0.
+  const parts = [{ deaths: { count: 4, group, held, groups } }, { deaths: other }, {}];
+  const problem = `Consumers of subscription s of t keep dying or hanging, at least 5 times recently. ${text}`;
+  for (const ordered of [parts, parts.toReversed()]) {
+    // The topic keeps the finding from callers without a right on it.
+    expect(troublesWith(...ordered).findings.filter(({ runbook }) => runbook === 36)).toMatchObject([
+      { topic: 't', problem },
+    ]);
+  }
+});
+
+test('advises more consumers only if an old message waits for one', () => {
+  const advice = (oldest: SubscriptionFigures['oldest']) =>
+    troublesWith({ oldest }).findings.find(({ runbook }) => runbook === 6)?.advice;
+  expect(advice({ ready: HOUR, running: HOUR })).toContain('add consumers');
+  expect(advice({ ready: 0, running: HOUR })).toMatch(/^Its group is running/);
+});
+
 test.each<[string, Partial<KeptMessages>, Partial<KeptMessages>]>([
   ['refuses', { refuses: true, sizeRatio: 0.1 }, { sizeRatio: 0.9 }],
   ['is fuller', { sizeRatio: 0.9, overdue: 1 }, { sizeRatio: 0.6, overdue: 9 }],

@@ -33,8 +33,8 @@ export abstract class LeaseHolder {
   readonly suspects: Set<Lease> = new Set();
   /** The consumer gets no suspects before this time, in monotonic milliseconds. */
   suspectsFrom = 0;
-  /** True if a lease of this consumer expired and the consumer has sent nothing since. */
-  stalled = false;
+  /** Since when the consumer is {@link stalled}, in monotonic milliseconds. Null: it is not. */
+  stalledAt: number | null = null;
   readonly #options: HolderOptions;
   #phase: HolderPhase = 'attaching';
   /** The high watermark at the time when the consumer attached. */
@@ -58,6 +58,15 @@ export abstract class LeaseHolder {
 
   get left(): boolean {
     return this.#phase === 'left';
+  }
+
+  /** True if a lease of this consumer expired and the consumer has sent nothing since. */
+  get stalled(): boolean {
+    return this.stalledAt !== null;
+  }
+
+  set stalled(stalled: boolean) {
+    this.stalledAt = stalled ? (this.stalledAt ?? this.#options.clock.now()) : null;
   }
 
   /** True if the consumer can take a delivery now. */

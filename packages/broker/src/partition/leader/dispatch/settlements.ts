@@ -28,6 +28,7 @@ import {
   FLAGS_OF_EARLIER_DEATHS,
 } from '../../state/subscription-rows.ts';
 import type { ActiveGroup } from './active-group.ts';
+import { DeathRecord } from './death-record.ts';
 import type { DispatchContext } from './dispatch-context.ts';
 import type { GroupPositions } from './group-positions.ts';
 import type { GroupQueues } from './group-queues.ts';
@@ -97,10 +98,12 @@ export interface SettlementsOptions
 export class Settlements {
   /** The attempts that have failed since this dispatcher began. */
   failures = 0;
+  readonly deaths: DeathRecord;
   readonly #options: SettlementsOptions;
 
   constructor(options: SettlementsOptions) {
     this.#options = options;
+    this.deaths = new DeathRecord(options);
   }
 
   settle(consumer: LeaseHolder, settlement: Settlement): SettlementResult {
@@ -179,7 +182,9 @@ export class Settlements {
    * Ends a lease whose holder died or hung before it settled the head. The head becomes a suspect.
    * If it is one already, the death counts only if its handler had begun.
    */
-  abandon({ group, suspect }: Lease, reason: string): void {
+  abandon(lease: Lease, reason: string): void {
+    this.deaths.add(lease);
+    const { group, suspect } = lease;
     const { groups, progress } = this.#options;
     const { key } = group;
     if (suspect === 'begun') {

@@ -47,6 +47,7 @@ export class SubscriptionMeter {
       lost,
       ...failed,
       deadLetterCause: deadLetterCause(dispatcher),
+      deaths: dispatcher.settlements.deaths.report(),
       groupsRunning: dispatcher.groups.leases.size,
       consumers: dispatcher.consumers.length,
       storedPerSecond: rate(now.stored - last.stored),

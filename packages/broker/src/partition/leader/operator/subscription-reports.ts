@@ -45,6 +45,7 @@ export class SubscriptionReports {
         consumers: consumers.length,
         failures: settlements.failures,
         deadLetters: letters.stored,
+        repeatedDeaths: settlements.deaths.repeated,
         survey,
         steps: dispatcher.settings().steps ? outboxes.figures(id) : undefined,
         kept: holds.keptFor(id),
