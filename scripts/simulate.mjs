@@ -6,6 +6,7 @@ const SIMULATIONS = {
   raft: 'simulate',
   producers: 'simulate-producers',
   consumers: 'simulate-consumers',
+  jobs: 'simulate-jobs',
   nodes: 'simulate-nodes',
   operations: 'simulate-operations',
   retention: 'simulate-retention',

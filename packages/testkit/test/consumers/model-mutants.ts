@@ -271,11 +271,32 @@ export const modelMutants: readonly Mutant[] = [
     ],
   },
   {
+    name: 'the first death of a head counts twice for its weight',
+    edits: [
+      {
+        file: 'broker/src/partition/leader/dispatch/suspects.ts',
+        find: 'WEIGHT_GROWTH ** (deaths - 1)',
+        replace: 'WEIGHT_GROWTH ** deaths',
+      },
+    ],
+  },
+  {
+    name: 'a cancel of only the head does nothing',
+    edits: [
+      {
+        file: 'broker/src/partition/leader/operator/group-outcome.ts',
+        find: 'return cancelled(operation, action.upTo, before);',
+        replace:
+          'return action.upTo > before.settled + 1 ? cancelled(operation, action.upTo, before) : { row: before, settled: 0, reopened: 0 };',
+      },
+    ],
+  },
+  {
     name: 'a suspect is offered to nobody',
     edits: [
       {
         file: 'broker/src/partition/leader/dispatch/group-queues.ts',
-        find: 'this.suspects.push(key);',
+        find: 'this.suspects.push(key, weightOf(rows.row(rows.find(key))));',
         replace: 'void 0;',
       },
     ],

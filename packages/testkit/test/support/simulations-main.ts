@@ -1,5 +1,6 @@
 /** The entry point of the bundle that bundled.ts loads. */
 export { simulateConsumers } from '../../src/consumers/consumer-simulation.ts';
+export { simulateJobs } from '../../src/jobs/job-simulation.ts';
 export { NodeSimulation } from '../../src/nodes/node-simulation.ts';
 export { simulateOperations } from '../../src/operations/operation-simulation.ts';
 export { simulateProducers } from '../../src/producers/producer-simulation.ts';

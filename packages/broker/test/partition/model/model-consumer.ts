@@ -154,7 +154,9 @@ export class ModelConsumer {
         const offset = (delivery.runOffsets[run] ?? 0) + at;
         const attempt = at === 0 ? (delivery.runAttempts[run] ?? 0) : 1;
         if (at === 0) this.oracle.attempted(name, sequence, attempt);
-        const suspect = delivery.suspectRuns.includes(run);
+        const place = delivery.suspectRuns.indexOf(run);
+        const suspect = place >= 0;
+        if (suspect) this.oracle.suspected(name, sequence, delivery.suspectWeights[place] ?? 0);
         if (suspect && length > 1) this.oracle.violate(`${name}${sequence} is a suspect and not alone`);
         this.#take(name, { sequence, offset, attempt }, delivery.runRouteEpochs[run] ?? 0, token, suspect);
       }
@@ -316,7 +318,7 @@ export class ModelConsumer {
     const stale = lies || isHigher(model.given, token);
     const number = ++this.#row;
     if (kind !== SETTLEMENT_KIND_ACK && kind !== SETTLEMENT_KIND_RELEASE)
-      this.oracle.mayHaveFailed(group, sequence);
+      this.oracle.mayHaveFailed(group, sequence, kind);
     if (kind === SETTLEMENT_KIND_ACK && !stale) model.sent = Math.max(model.sent, sequence);
     this.#sent.push({ number, kind, group, sequence, token, stale });
     this.attachment?.settle({

@@ -11,8 +11,8 @@ const ACTOR = { who: 'operator', why: 'model' };
 const DEADLINE_MILLISECONDS = 1e9;
 
 /**
- * An operator of the model: pauses, resumes, rewinds and resolves groups at any time, and tells the
- * oracle what may follow.
+ * An operator of the model: pauses, resumes, rewinds, cancels and resolves at any time, and tells
+ * the oracle what may follow.
  */
 export class ModelOperator {
   readonly #setup: Setup;
@@ -58,6 +58,22 @@ export class ModelOperator {
       model.resuming--;
       if (result !== null) model.paused = false;
     });
+  }
+
+  /** Cancels the group's messages up to one that `choice` picks. */
+  cancel(group: string, choice: number): void {
+    const { partition, clock, shard } = this.#setup;
+    const last = this.#last(group);
+    if (last === 0 || !shard.leads) return;
+    const stay = { group, routeEpoch: 1, upTo: 1 + (choice % last) };
+    const subscription = { id: SUBSCRIPTION, generation: this.#generation };
+    const done = this.#oracle.cancels(group, stay.upTo);
+    partition.administration
+      .cancelStay(subscription, stay, clock.time + DEADLINE_MILLISECONDS)
+      .then(done, (error: unknown) => {
+        done(null);
+        if (!(error instanceof RefusalError)) this.#oracle.violate(`cancel of ${group}: ${String(error)}`);
+      });
   }
 
   /** Starts the subscription from the beginning, after everything that was proposed before. */

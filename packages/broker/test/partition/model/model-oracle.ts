@@ -29,6 +29,10 @@ interface GroupModel {
   failing: { readonly sequence: number; readonly failures: number };
   /** For each sequence how often a consumer failed it, or began to handle it as a suspect. */
   readonly failedAtMost: number[];
+  /** For each sequence how often a consumer began to handle it as a suspect. */
+  readonly begun: number[];
+  /** For each sequence how often it came as a suspect. */
+  readonly suspected: number[];
   /** Times each sequence was delivered. */
   readonly deliveries: number[];
   /** An operator's pause is stored. */
@@ -42,6 +46,8 @@ interface GroupModel {
    * answered later.
    */
   rewoundAt: Token;
+  /** Rewinds and resets that have begun. */
+  reopenings: number;
   /** Discards under way: how far they reach is not known yet. */
   discarding: number;
   /** Up to here messages may have been settled without delivery. */
@@ -69,6 +75,7 @@ export class Oracle {
   rewound = 0;
   operated = 0;
   resets = 0;
+  cancelled = 0;
 
   group(name: string): GroupModel {
     let group = this.groups.get(name);
@@ -80,11 +87,14 @@ export class Oracle {
         given: NO_TOKEN,
         failing: NO_FAILURE,
         failedAtMost: [],
+        begun: [],
+        suspected: [],
         deliveries: [],
         paused: false,
         resuming: 0,
         rewinding: [],
         rewoundAt: NO_TOKEN,
+        reopenings: 0,
         discarding: 0,
         discarded: 0,
         owed: new Map(),
@@ -152,18 +162,31 @@ export class Oracle {
   }
 
   /** A consumer says that a message failed, or begins to handle one that may kill it. */
-  mayHaveFailed(name: string, sequence: number): void {
-    const { failedAtMost } = this.group(name);
+  mayHaveFailed(name: string, sequence: number, kind: number): void {
+    const { failedAtMost, begun } = this.group(name);
     failedAtMost[sequence] = (failedAtMost[sequence] ?? 0) + 1;
+    if (kind === SETTLEMENT_KIND_BEGIN) begun[sequence] = (begun[sequence] ?? 0) + 1;
+  }
+
+  /** A suspect's weight grows fourfold with each death, and only a begun attempt counts one. */
+  suspected(name: string, sequence: number, weight: number): void {
+    const { begun, suspected } = this.group(name);
+    suspected[sequence] = (suspected[sequence] ?? 0) + 1;
+    if (![1, 4, 16, 64].slice(0, 1 + (begun[sequence] ?? 0)).includes(weight))
+      this.violate(`${name}${sequence} has the weight ${weight} after ${begun[sequence] ?? 0} trials`);
   }
 
   /**
    * The first message of a run says how often it was tried: not fewer times than its failures are
-   * durable, and at most once more than it can have failed, as a suspect.
+   * durable, and not more often than it can have failed or become a suspect. It can become one
+   * again after each failure that a consumer has survived.
    */
   attempted(name: string, sequence: number, attempts: number): void {
-    const { failing, failedAtMost } = this.group(name);
-    if (attempts > 2 + (failedAtMost[sequence] ?? 0))
+    const { failing, failedAtMost, begun, suspected } = this.group(name);
+    const failed = failedAtMost[sequence] ?? 0;
+    const survived = failed - (begun[sequence] ?? 0);
+    const suspicions = 1 + Math.min(survived, suspected[sequence] ?? 0);
+    if (attempts > 1 + failed + suspicions)
       this.violate(`${name}${sequence} is attempt ${attempts}, and was not handled as often`);
     if (failing.sequence !== sequence || attempts > failing.failures) return;
     this.violate(`${name}${sequence} is attempt ${attempts} after ${failing.failures} failures`);
@@ -181,6 +204,7 @@ export class Oracle {
     const group = this.group(name);
     const before = group.deliveries.slice();
     group.rewinding.push(sequence);
+    group.reopenings++;
     group.rewoundAt = group.given;
     this.forgiven(name);
     return (stored) => {
@@ -197,6 +221,7 @@ export class Oracle {
     this.resets++;
     for (const [name, group] of this.groups) {
       group.durable = 0;
+      group.reopenings++;
       group.paused = false;
       group.rewoundAt = group.given;
       this.forgiven(name);
@@ -229,6 +254,21 @@ export class Oracle {
       group.durable = Math.max(group.durable, upTo);
       group.discarded = Math.max(group.discarded, upTo);
       group.owed.clear();
+    };
+  }
+
+  /** A cancel begins. It is told how many messages were cancelled; null: it was refused. */
+  cancels(name: string, upTo: number): (count: number | null) => void {
+    const group = this.group(name);
+    const reopenings = group.reopenings - group.rewinding.length;
+    group.sent = Math.max(group.sent, upTo);
+    group.seen = Math.max(group.seen, upTo);
+    group.discarded = Math.max(group.discarded, upTo);
+    return (count) => {
+      for (let at = 1; at <= upTo; at++) group.owed.delete(at);
+      this.cancelled += count ?? 0;
+      // The answer waits for the holder, so a rewind or a reset can be stored before it comes.
+      if (count !== null && group.reopenings === reopenings) group.durable = Math.max(group.durable, upTo);
     };
   }
 

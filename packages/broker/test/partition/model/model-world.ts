@@ -121,6 +121,7 @@ class World {
         return;
       case 17:
         if (b % 4 === 0) await this.operator.reset();
+        else if (b % 4 === 1) this.operator.cancel(GROUPS[a % GROUPS.length] as string, b >> 2);
         return;
       default:
         this.operator.act(GROUPS[a % GROUPS.length] as string, b);
@@ -309,6 +310,7 @@ export interface ModelCounts {
   readonly rewound: number;
   readonly operated: number;
   readonly resets: number;
+  readonly cancelled: number;
 }
 
 /**
@@ -322,7 +324,16 @@ export async function runModel(options: {
   readonly isShortOfMemory?: boolean;
 }): Promise<ModelCounts> {
   const one = fc.tuple(fc.nat(17), fc.nat(60), fc.nat(60));
-  const counts = { acked: 0, failed: 0, resumed: 0, repeated: 0, rewound: 0, operated: 0, resets: 0 };
+  const counts = {
+    acked: 0,
+    failed: 0,
+    resumed: 0,
+    repeated: 0,
+    rewound: 0,
+    operated: 0,
+    resets: 0,
+    cancelled: 0,
+  };
   const { runs: numRuns, seed } = options;
   await fc.assert(
     fc.asyncProperty(fc.array(one, { minLength: 30, maxLength: 200 }), fc.nat(40), async (steps, imageAt) => {

@@ -15,6 +15,7 @@ describe('a subscription under random consumers and leaders', () => {
     expect(counts.rewound).toBeGreaterThan(50);
     expect(counts.operated).toBeGreaterThan(200);
     expect(counts.resets).toBeGreaterThan(200);
+    expect(counts.cancelled).toBeGreaterThan(50);
     expect(counts.repeated).toBeGreaterThan(50);
   }, 300_000);
 
