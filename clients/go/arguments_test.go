@@ -229,6 +229,10 @@ func TestEachCallRefusesAnEmptyNameAndAnUnreadableValue(t *testing.T) {
 			s.CreateWith(ctx, SubscriptionConfig{}, nil), s.CreateWith(ctx, SubscriptionConfig{}, WithRetryFor(3)))
 		add(kind+"Ensure", errorOfCall(none.Ensure(ctx, SubscriptionConfig{})),
 			errorOfCall(s.Ensure(ctx, SubscriptionConfig{From: FromLast(-1)})))
+		add(kind+"Cancel", errorOfCall(none.Cancel(ctx, "a", Cancellation{UpTo: 1})),
+			errorOfCall(s.Cancel(ctx, "", Cancellation{UpTo: 1})), errorOfCall(s.Cancel(ctx, "a", Cancellation{})),
+			errorOfCall(s.Cancel(ctx, "a", Cancellation{UpTo: 1, All: true})),
+			errorOfCall(s.Cancel(ctx, "a", Cancellation{RouteEpoch: 1, All: true})))
 		add(kind+"Describe", errorOfCall(none.Describe(ctx)))
 		add(kind+"Delete", none.Delete(ctx))
 		add(kind+"Explain", errorOfCall(s.Explain(ctx, "")))

@@ -10,6 +10,7 @@ import (
 //
 // Its code says what becomes of the message:
 //   - [ErrDeadline], [ErrGroupBlocked], [ErrCanceled], [ErrClosed]: it can still be handled.
+//   - [ErrCanceled] with [ReplyError.MessageCanceled]: it will never be handled.
 //   - [ErrNoReply]: it is settled, and has no reply. See [ReplyError.StepOutcome].
 //   - [ErrDecode]: it was handled, but its reply can't be decoded.
 //   - [ErrRefused]: its step has refused it, and [ReplyError.Refusal] says why.
@@ -35,6 +36,10 @@ func (e *ReplyError) Reason() string { return e.Err.answer.GetReason() }
 // its field `refusal`. It is nil unless the code is [ErrRefused].
 func (e *ReplyError) Refusal() []byte { return e.Err.answer.GetReply() }
 
+// MessageCanceled tells a [Steps.Cancel] of the message from the end of the caller's own context.
+// Both have the code [ErrCanceled].
+func (e *ReplyError) MessageCanceled() bool { return Code(e.Err.answer.GetCode()) == ErrCanceled }
+
 // StepOutcome says whether the step of a message has taken effect.
 type StepOutcome string
 
@@ -45,7 +50,8 @@ const (
 	StepUnknown      StepOutcome = "unknown"
 )
 
-// StepOutcome is for [ErrNoReply] and [ErrRefused]. With any other code, it gives [StepUnknown].
+// StepOutcome is for [ErrNoReply], [ErrRefused] and a cancelled message. After any other error, it
+// gives [StepUnknown].
 func (e *ReplyError) StepOutcome() StepOutcome {
 	if e.Err.Code == ErrRefused {
 		return StepCommitted

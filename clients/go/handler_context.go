@@ -69,7 +69,7 @@ func (c *handlerContext) end() {
 	}
 }
 
-func (c *handlerContext) timeOut() {
+func (c *handlerContext) endWith(cause error) {
 	c.get()
-	c.cancel(errTaskTimedOut)
+	c.cancel(cause)
 }

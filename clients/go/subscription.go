@@ -54,7 +54,8 @@ func (s *subscription[T]) checkNames() error {
 //
 // When the handler returns nil, the message is done. After an error or a panic it comes again; see
 // [Reject] and [Postpone] for other ends. A message that can't be decoded is rejected. The
-// handler's context ends at its return, or when the worker has lost the group.
+// handler's context ends at its return, when the worker has lost the group, or at a
+// [Subscription.Cancel].
 //
 // If the subscription has steps, the worker ends with [ErrInvalidArgument] at its first task, and
 // handles nothing.

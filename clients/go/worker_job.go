@@ -58,7 +58,7 @@ type job struct {
 
 	// Guarded by the pool's lock.
 	waiting   bool
-	timedOut  bool
+	loss      lossCause
 	came      tick        // When the worker has got the task.
 	waitLimit *time.Timer // Only for a job that could not start at once.
 }
@@ -87,12 +87,13 @@ func (j *job) cancel() {
 	}
 }
 
-// timeOut comes before cancel, and gives the contexts their cause.
-func (j *job) timeOut() {
-	j.timedOut = true
-	j.firstContext.timeOut()
+// cancelFor is like cancel, and gives the contexts a cause.
+func (j *job) cancelFor(loss lossCause, cause error) {
+	j.loss = loss
+	j.cancelled.Store(true)
+	j.firstContext.endWith(cause)
 	if later := j.laterContext.Load(); later != nil {
-		later.timeOut()
+		later.endWith(cause)
 	}
 }
 

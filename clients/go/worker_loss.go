@@ -2,6 +2,7 @@ package seriatim
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 )
@@ -16,6 +17,12 @@ const (
 // errTaskTimedOut also matches the Err of its context, as the cause of any other loss does.
 var errTaskTimedOut = fmt.Errorf("%w at the task's time limit: %w",
 	context.Canceled, context.DeadlineExceeded)
+
+// ErrMessageCanceled matches the [context.Cause] of a handler's context, if [Subscription.Cancel]
+// has ended the handler's message.
+var ErrMessageCanceled = errors.New("the message was cancelled")
+
+var errTaskCanceled = fmt.Errorf("%w: %w", context.Canceled, ErrMessageCanceled)
 
 // tick is a time in milliseconds, small enough to make a job no larger. It wraps after 49 days,
 // which is more than taskTimeoutMax.
@@ -42,13 +49,24 @@ func (j *job) beforeTimeout(ctx context.Context) (context.Context, context.Cance
 	return ctx, func() {}
 }
 
-// reportLoss logs that the node has taken a task from its handler.
+// lossCause says why the node has taken a task from its handler.
+type lossCause uint8
+
+const (
+	lostLease lossCause = iota
+	lostAtTimeLimit
+	lostByCancel
+)
+
+// reportLoss logs a loss, unless the application has asked for it.
 func (w *Worker) reportLoss(j *job) {
-	text := "seriatim: a task is lost, so its handler is cancelled"
-	if j.timedOut {
-		text = "seriatim: a task has reached its time limit, so its handler is cancelled"
+	fields := j.logFields(j.doneMessages.Load())
+	switch j.loss {
+	case lostLease:
+		w.warn("seriatim: a task is lost, so its handler is cancelled", fields...)
+	case lostAtTimeLimit:
+		w.warn("seriatim: a task has reached its time limit, so its handler is cancelled", fields...)
 	}
-	w.warn(text, j.logFields(j.doneMessages.Load())...)
 	w.watchReturn(j)
 }
 

@@ -95,7 +95,7 @@ func (p *handlerPool) receive(s *taskStream, response *pb.WorkResponse, jobs []*
 		p.add(j)
 	}
 	for _, id := range response.LostTasks {
-		if j := s.jobs[id]; j != nil && p.lose(j) {
+		if j := s.jobs[id]; j != nil && p.lose(j, slices.Contains(response.CancelledTasks, id)) {
 			lost = append(lost, j)
 		}
 	}
@@ -159,14 +159,18 @@ func (p *handlerPool) limitWait(j *job) {
 	})
 }
 
-// lose stops the work on a task whose lease or time has ended. It tells whether that has cancelled
-// a handler.
-func (p *handlerPool) lose(j *job) bool {
+// lose stops the work on a task whose lease or time has ended, or whose message is cancelled. It
+// tells whether that has cancelled a handler.
+func (p *handlerPool) lose(j *job, isMessageCancelled bool) bool {
 	isRunning := !j.waiting && !j.cancelled.Load()
-	if isRunning && j.hasUsedItsTime() {
-		j.timeOut()
+	switch {
+	case isRunning && isMessageCancelled:
+		j.cancelFor(lostByCancel, errTaskCanceled)
+	case isRunning && j.hasUsedItsTime():
+		j.cancelFor(lostAtTimeLimit, errTaskTimedOut)
+	default:
+		j.cancel()
 	}
-	j.cancel()
 	p.giveBack(j)
 	return isRunning
 }

@@ -158,7 +158,7 @@ class Handlers:
                 finish.add_done_callback(lambda _: finished.set())
                 while not finished.wait(0.02):
                     if step.cancelled.is_set():
-                        self._cancelled(work, number)
+                        self._cancelled(work, number, step)
                         finished.wait()
                 if group := finish.result().get("callGroup"):
                     subscription.call(group, b"inner")
@@ -168,7 +168,7 @@ class Handlers:
                 try:
                     await asyncio.wrap_future(finish)
                 except asyncio.CancelledError:
-                    self._cancelled(work, number)
+                    self._cancelled(work, number, step)
                     await asyncio.wrap_future(finish)
                 if group := finish.result().get("callGroup"):
                     await subscription.call(group, b"inner")
@@ -191,8 +191,8 @@ class Handlers:
         return handle_async if ASYNCIO else handle
 
     @staticmethod
-    def _cancelled(work: Command, number: int) -> None:
-        write(event="cancelled", task=number)
+    def _cancelled(work: Command, number: int, step: AnyStep) -> None:
+        write(event="cancelled", task=number, isMessageCancelled=step.message_cancelled)
         if not work.get("ignoresCancel"):
             raise asyncio.CancelledError
 
@@ -417,6 +417,7 @@ class Driver:
             concurrency=command["concurrency"],
             messages_per_task=command["messagesPerTask"],
             task_timeout=command.get("taskTimeoutMs", 0) * MILLISECOND,
+            **({"stop_timeout": command["stopTimeoutMs"] * MILLISECOND} if "stopTimeoutMs" in command else {}),
         )
         run = worker.run_async if ASYNCIO else worker.run
         self.ask(command, lambda: run(signals=False), lambda _: {"handled": handled})
@@ -505,6 +506,7 @@ class Driver:
             ),
             "resolve": (lambda: subscription.resolve(group, GroupResolution[command["resolution"].upper()]), nothing),
             "rewind": (lambda: subscription.rewind(group, command["sequence"]), lambda count: {"count": count}),
+            "cancel": (lambda: subscription.cancel(group, up_to=command["upTo"]), lambda count: {"count": count}),
             "deleteGroup": (lambda: topic.delete_group(group), nothing),
             "state": (lambda: subscription.state(group), lambda state: {"state": text_of(state or b"")}),
             "listStates": (

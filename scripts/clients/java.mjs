@@ -171,8 +171,10 @@ function callMethods(call) {
   const result = response.fields.length > 0 ? resultName(response) : 'void';
   const head = `public ${streams ? `Stream<${result}>` : result} ${camel(name)}`;
   const hasOptions = optionsOf(call).length > 0;
-  // In a subscription, the empty group stands for the messages without a group.
-  const isUngrouped = (/** @type {Field} */ field) => isOfSubscription && field.name === 'group';
+  // In a subscription, the empty group stands for the messages without a group. Those can't
+  // be cancelled.
+  const isUngrouped = (/** @type {Field} */ field) =>
+    isOfSubscription && field.name === 'group' && name !== 'CancelMessages';
 
   const sent = `transport.call(method, request.build(), ${repeatable})`;
   const last = result === 'void' ? `${sent};` : `return new ${result}(${sent});`;

@@ -64,6 +64,8 @@ export interface Work {
   readonly concurrency: number;
   readonly messagesPerTask: number;
   readonly taskTimeoutMs?: number;
+  /** The time limit of `stop`. When it is over, the answer is `ok` or the error DEADLINE. */
+  readonly stopTimeoutMs?: number;
   readonly steps?: true;
   /** Messages, states and replies go through the client's JSON codec. */
   readonly json?: true;
@@ -178,6 +180,7 @@ export type AdminQuestion =
   | (GroupPlace & { readonly op: 'explain' })
   | (GroupPlace & { readonly op: 'resolve'; readonly resolution: 'retry' | 'skip' })
   | (GroupPlace & { readonly op: 'rewind'; readonly sequence: number })
+  | (GroupPlace & { readonly op: 'cancel'; readonly upTo: number })
   | { readonly op: 'deleteGroup'; readonly topic: string; readonly group: string };
 
 /**
@@ -270,7 +273,10 @@ export const ANSWER = z.discriminatedUnion('ok', [
     lost: flag,
     /** `call` and `reply`. */
     reply: z.string().nullish(),
-    /** `position`: last sequence. `describeTopic`: partitions. `rewind`: repeated messages. */
+    /**
+     * `position`: last sequence. `describeTopic`: partitions. `rewind`: repeated messages. `cancel`:
+     * cancelled messages.
+     */
     count: count.nullish(),
     /** `describeSubscription`. */
     retryFor: count.or(z.literal('forever')).nullish(),
@@ -305,7 +311,7 @@ export const ANSWER = z.discriminatedUnion('ok', [
     receipt: CALL_RECEIPT.nullish(),
     /** `call` and `reply`: why the group waits. */
     reason: z.string().nullish(),
-    /** `NO_REPLY`. */
+    /** `NO_REPLY` and `CANCELLED`. */
     stepOutcome: z.enum(['committed', 'not-committed', 'unknown']).nullish(),
     /** `ID_REUSED`. */
     firstReceipt: CALL_RECEIPT.nullish(),
@@ -314,7 +320,12 @@ export const ANSWER = z.discriminatedUnion('ok', [
 
 export const EVENT = z.discriminatedUnion('event', [
   z.object({ event: z.literal('queued'), id: count }),
-  z.object({ event: z.literal('cancelled'), task: count }),
+  z.object({
+    event: z.literal('cancelled'),
+    task: count,
+    /** The client has told the handler that a `cancel` of its message is the cause. */
+    isMessageCancelled: flag,
+  }),
   z.object({ event: z.literal('reset'), id: count, reason: z.string() }),
   z.object({
     event: z.literal('message'),

@@ -53,7 +53,7 @@ export function awaitFinish(
   write({ event: 'task', task, ...facts, messages });
   return new Promise((resolve, reject) => {
     const cancel = (): void => {
-      write({ event: 'cancelled', task });
+      write({ event: 'cancelled', task, isMessageCancelled: signal.reason?.code === 'CANCELLED' });
       if (ignoresCancel) return;
       waiting.delete(task);
       reject(signal.reason);

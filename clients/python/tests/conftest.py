@@ -216,6 +216,12 @@ class Node(broker_pb2_grpc.BrokerServicer, work_pb2_grpc.WorkersServicer, subscr
         results = [{"state": merge.state, "last": True} for merge in request.merges]
         return subscription_pb2.MergeStatesResponse(results=results)
 
+    def CancelMessages(self, request, context):
+        self.asked.put(request)
+        if self.before:
+            self.before.pop(0)(context)
+        return subscription_pb2.CancelMessagesResponse(cancelled=2)
+
     def ListStates(self, request, context):
         state = {"group": request.cursor or "first", "state": b"1"}
         return subscription_pb2.ListStatesResponse(states=[state], next_cursor="" if request.cursor else "second")

@@ -18,6 +18,7 @@ export interface Handler extends Omit<Task, 'state'> {
   /** The group's state in a subscription with steps; empty: none. */
   readonly groupState: string;
   state: 'running' | 'finished' | 'cancelled';
+  isMessageCancelled?: boolean;
 }
 
 /** Says how a handler that has just begun ends. `wait`: the scenario finishes it later. */
@@ -92,7 +93,12 @@ export class Handlers {
     driver.onHandlerEvent = (event) => {
       if (event.event === 'task')
         this.#begin({ ...event, groupState: event.state ?? '', state: 'running' }, work);
-      else for (const handler of this.running) if (handler.task === event.task) handler.state = 'cancelled';
+      else {
+        const handler = this.running.find(({ task }) => task === event.task);
+        if (handler === undefined) return;
+        handler.state = 'cancelled';
+        handler.isMessageCancelled = event.isMessageCancelled === true;
+      }
     };
   }
 
@@ -199,15 +205,25 @@ export class Handlers {
 
   /** Tells the worker to stop, or runs `cause`. Then expects that it ends, with `code` if given. */
   async endWorker(end?: { readonly cause: () => Promise<unknown>; readonly code: string }): Promise<Answer> {
-    const worker = this.#worker;
-    if (worker === undefined) throw new Error('the scenario has started no worker');
-    worker.mayEnd = true;
-    if (end === undefined) worker.driver.tell({ op: 'stop' });
-    else await end.cause();
-    const answer = await this.#trial.answer('work', worker.call);
+    const answer = await this.#end(end?.cause);
     if (end === undefined) expectOk('the worker', answer);
     else expectError('the worker', answer, end.code);
     return answer;
+  }
+
+  /** Tells the worker to stop, and lets its `stopTimeoutMs` pass. */
+  async abandonWorker(): Promise<void> {
+    const answer = await this.#end();
+    if (!answer.ok) expectError('the worker', answer, 'DEADLINE');
+  }
+
+  async #end(cause?: () => Promise<unknown>): Promise<Answer> {
+    const worker = this.#worker;
+    if (worker === undefined) throw new Error('the scenario has started no worker');
+    worker.mayEnd = true;
+    if (cause === undefined) worker.driver.tell({ op: 'stop' });
+    else await cause();
+    return this.#trial.answer('work', worker.call);
   }
 
   async untilSettled(): Promise<void> {

@@ -10,8 +10,13 @@ const UNANSWERED_MAX = 30;
 /** The groups of a frozen node's workers are free after this time. */
 const LEASE_MILLISECONDS = 4_000;
 
+export const KILLED_NODE: Fault = {
+  begin: (nodes, node) => nodes.kill(node),
+  end: (nodes, node) => nodes.launch(node),
+};
+
 const FAULTS: Readonly<Record<string, Fault>> = {
-  'killed-node': { begin: (nodes, node) => nodes.kill(node), end: (nodes, node) => nodes.launch(node) },
+  'killed-node': KILLED_NODE,
   'frozen-node': {
     begin: async (_, node) => node.signal('SIGSTOP'),
     end: (_, node) => node.signal('SIGCONT'),

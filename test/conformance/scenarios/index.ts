@@ -8,6 +8,7 @@ import { CREDENTIAL_SCENARIOS } from './credentials.ts';
 import { ENCODING_SCENARIOS } from './encodings.ts';
 import { FAULT_SCENARIOS } from './faults.ts';
 import { HANDLER_SCENARIOS } from './handlers.ts';
+import { JOB_SCENARIOS } from './jobs.ts';
 import { OPTION_SCENARIOS } from './options.ts';
 import { OUTAGE_SCENARIOS } from './outages.ts';
 import { PRODUCER_SCENARIOS } from './producer.ts';
@@ -19,8 +20,9 @@ import { TIMER_SCENARIOS } from './timers.ts';
 import { VALUE_SCENARIOS } from './values.ts';
 import { WORKER_SCENARIOS } from './worker.ts';
 
-/** The worker's scenarios wait longest, so they begin first. */
+/** The scenarios of jobs and workers wait longest, so they begin first. */
 export const SCENARIOS: readonly Scenario[] = [
+  ...JOB_SCENARIOS,
   ...WORKER_SCENARIOS,
   ...HANDLER_SCENARIOS,
   ...BATCH_SCENARIOS,

@@ -5,7 +5,8 @@ import { expectEqual, type Trial } from '../runner/trial.ts';
 import { HEADERS, LARGE_BYTES, numbered, TRACEPARENT } from './samples.ts';
 
 const SHORT_LEASE_MILLISECONDS = 4_000;
-const CRASHES_MAX = 4;
+/** So many deaths of its worker in a row park a message. */
+export const DEATHS_MAX = 6;
 
 export const WORKER_SCENARIOS: readonly PlainScenario[] = [
   { name: 'worker/silent-connection', play: silentConnection },
@@ -186,7 +187,7 @@ async function gracefulStop(trial: Trial): Promise<void> {
 }
 
 async function killedWorker(trial: Trial): Promise<void> {
-  const [handlers, driver] = await begin(trial, { maxDeliveries: 2 });
+  const [handlers, driver] = await begin(trial);
   handlers.rule = WAIT;
   await handlers.send(['deadly', 'bystander'], 2);
   handlers.work(driver);
@@ -203,7 +204,7 @@ async function killedWorker(trial: Trial): Promise<void> {
     if (next === 'parked') break;
     const termNow = await trial.term();
     if (termNow !== term) [term, inTerm] = [termNow, 0];
-    if (inTerm === CRASHES_MAX) throw new Error(`a message killed ${inTerm} workers, and was not blamed`);
+    if (inTerm === DEATHS_MAX) throw new Error(`a message killed ${inTerm} workers, and was not blamed`);
     if (crashes > 0) await handlers.untilState('bystander', 'drained');
     handlers.killWorker();
     handlers.work(await trial.driver());

@@ -56,6 +56,10 @@ export async function administer(cluster: Cluster, command: AdminQuestion): Prom
       return {};
     case 'rewind':
       return { count: await groups.rewind(topic, command.subscription, command.group, command.sequence) };
+    case 'cancel': {
+      const { subscription, group, upTo } = command;
+      return { count: (await subscriptions.cancel(topic, subscription, group, { upTo })).cancelled };
+    }
     case 'deleteGroup':
       await groups.delete(topic, command.group);
       return {};

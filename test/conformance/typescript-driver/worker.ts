@@ -20,8 +20,14 @@ export interface Worker {
 
 /** It ends when `signal` aborts. */
 export function startWorker(cluster: Cluster, work: Work, signal: AbortSignal): Worker {
-  const { topic, subscription, concurrency, messagesPerTask, taskTimeoutMs } = work;
-  const options = { concurrency, messagesPerTask, handlerTimeout: taskTimeoutMs, signal };
+  const { topic, subscription, concurrency, messagesPerTask, taskTimeoutMs, stopTimeoutMs } = work;
+  const options = {
+    concurrency,
+    messagesPerTask,
+    handlerTimeout: taskTimeoutMs,
+    close: stopTimeoutMs,
+    signal,
+  };
   const nothing = (): undefined => undefined;
   if (work.json) {
     const consumer = cluster

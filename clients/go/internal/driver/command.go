@@ -38,7 +38,7 @@ type command struct {
 
 	// Working.
 	Concurrency, MessagesPerTask, Batch int
-	TaskTimeoutMs                       int64
+	TaskTimeoutMs, StopTimeoutMs        int64
 	Steps, IgnoresCancel, Fast          bool
 
 	// Finishing a task.
@@ -63,7 +63,7 @@ type command struct {
 	// Administering.
 	Partitions         int
 	Prefix, Resolution string
-	Sequence           uint64
+	Sequence, UpTo     uint64
 	RetryFor           any // Milliseconds, or "forever".
 	RetentionMs        int64
 }

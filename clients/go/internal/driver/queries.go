@@ -166,6 +166,9 @@ func administerSubscription(
 		}
 		_, err := s.Resolve(ctx, c.Group, seriatim.Resolution[string]{Action: actions[c.Resolution]})
 		return nil, err
+	case "cancel":
+		count, err := s.Cancel(ctx, c.Group, seriatim.Cancellation{UpTo: c.UpTo})
+		return object{"count": count}, err
 	case "rewind":
 		count, err := s.Rewind(ctx, c.Group, c.Sequence, seriatim.Audit{})
 		return object{"count": count}, err

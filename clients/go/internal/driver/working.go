@@ -20,7 +20,11 @@ type (
 )
 
 func (d *driver) work(c command) {
-	options := seriatim.WorkerOptions{Concurrency: c.Concurrency, TaskTimeout: milliseconds(c.TaskTimeoutMs)}
+	options := seriatim.WorkerOptions{
+		Concurrency: c.Concurrency,
+		TaskTimeout: milliseconds(c.TaskTimeoutMs),
+		StopTimeout: milliseconds(c.StopTimeoutMs),
+	}
 	subscription, fast := d.topic(c).Subscription(c.Subscription), &fastHandler{}
 	switch {
 	case c.Batch > 0:
@@ -106,7 +110,8 @@ func (d *driver) handle(ctx context.Context, work command, b *batch, s *step) er
 		if !work.IgnoresCancel {
 			d.takeHandler(id)
 		}
-		d.write(object{"event": "cancelled", "task": id})
+		isMessageCancelled := errors.Is(context.Cause(ctx), seriatim.ErrMessageCanceled)
+		d.write(object{"event": "cancelled", "task": id, "isMessageCancelled": isMessageCancelled})
 		if !work.IgnoresCancel {
 			return ctx.Err()
 		}

@@ -38,6 +38,7 @@ class AsyncSubscription(Generic[V, S, R]):
     explain = awaitable(Subscription.explain)
     resolve = awaitable(Subscription.resolve)
     rewind = awaitable(Subscription.rewind)
+    cancel = awaitable(Subscription.cancel)
     pause = awaitable(Subscription.pause)
     resume = awaitable(Subscription.resume)
 

@@ -143,7 +143,7 @@ class Caller:
         except TimeoutError:
             raise wait.timed_out() from None
         except CallError as error:
-            if error.code not in ("DEADLINE", "GROUP_BLOCKED", "NO_REPLY"):
+            if error.code not in ("CANCELLED", "DEADLINE", "GROUP_BLOCKED", "NO_REPLY"):
                 self._producer._pipeline.exchange.reply_checks.forget(self._topic, self._subscription)
             raise
         finally:

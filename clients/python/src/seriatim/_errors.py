@@ -60,7 +60,7 @@ class CallError(SeriatimError):
     """The message of a call is stored, but the caller has no reply, or a refusal.
 
     Don't send the message again under another id. Repeat the call with the same id, or give
-    `receipt` to `wait_for_reply`.
+    `receipt` to `wait_for_reply`. CANCELLED means that `Subscription.cancel` has ended the message.
     """
 
     reason: str = ""
@@ -69,7 +69,7 @@ class CallError(SeriatimError):
     It can be the handler's error about another caller's message, so never show it to a visitor.
     """
     step_outcome: Literal["committed", "not-committed", "unknown"] = "unknown"
-    """With NO_REPLY: whether the step of the message has taken effect."""
+    """With NO_REPLY or CANCELLED: whether the step of the message has taken effect."""
     reply: Any = None
     """With REFUSED: the step's reply. None if it does not fit the type of the replies."""
     reply_bytes: bytes = b""

@@ -82,9 +82,15 @@ class Delivery(Generic[V]):
     def cancelled(self) -> threading.Event:
         """It is set when another worker might have the group. A long handler should check it.
 
-        The worker also cancels an `async def` handler. It does both after `task_timeout` too.
+        The worker also cancels an `async def` handler. It does both after `task_timeout` too, and
+        after `Subscription.cancel`.
         """
         return self._task.cancelled
+
+    @property
+    def message_cancelled(self) -> bool:
+        """True if `Subscription.cancel` is why `cancelled` is set."""
+        return self._task.message_cancelled
 
     def mark_done(self, count: int = 1) -> None:
         """Counts the next messages as done, even if the handler raises later. Not for steps."""

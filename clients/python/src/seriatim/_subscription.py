@@ -5,13 +5,14 @@ from collections.abc import Callable, Iterator, Mapping
 from concurrent.futures import Executor
 from typing import Any, Generic, TypedDict, TypeVar, Unpack
 
-from ._arguments import OMITTED, count_of, refuse_unbuilt
+from ._arguments import OMITTED, count_of, name_of, refuse_unbuilt
+from ._awaiting import CALL_SECONDS
 from ._batch import Batch, batch_handler
 from ._caller import Caller, CallOptions
 from ._client import Client
 from ._codecs import encoded
 from ._declaration import Declaration, declaration_of
-from ._errors import InvalidArgumentError, SeriatimError, require
+from ._errors import InvalidArgumentError, SeriatimError, require, unknown_option
 from ._log import log
 from ._producer import Producer
 from ._receipt import Receipt
@@ -23,6 +24,7 @@ from ._wire import message_of
 from ._worker import Worker, is_coroutine_function
 from ._working.session import STEPS_IN_BATCH
 from .admin import (
+    CancelMessagesResponse,
     CreateSubscriptionRequest,
     DescribeSubscriptionResponse,
     ExplainGroupResponse,
@@ -44,6 +46,7 @@ S = TypeVar("S")
 R = TypeVar("R")
 PAGE_GROUPS = 1000
 BATCH_MESSAGES_MAX = 10_000
+_ALL: Any = OMITTED  # Not None, because a lost value must never cancel all messages.
 _SETTINGS = subscription_pb2.CreateSubscriptionRequest.DESCRIPTOR
 
 
@@ -280,6 +283,30 @@ class Subscription(Generic[V, S, R]):
         """
         found = self._admin.rewind_group(self.topic, self.name, group, sequence=sequence, state=state, **audit)
         return found.repeated_messages
+
+    def cancel(self, group: str, *, up_to: int = _ALL, route_epoch: int = 0, **audit: Unpack[Audit]) -> int:
+        """Cancels messages of a group for this subscription, and says how many it has settled.
+
+        They never start again, store no step, and count no failure. A handler that has one is
+        cancelled, and a waiting call raises CallError with CANCELLED. The group's next message can
+        start before that handler has returned.
+
+        Args:
+            up_to: The sequence of the last message to cancel. Without it, the call cancels all that
+                the group has now, and the client does not repeat it after an unknown outcome.
+            route_epoch: That of the same receipt. A group that has expired begins again at
+                sequence 1, and this keeps the call from cancelling its new messages.
+        """
+        if not audit.keys() <= Audit.__optional_keys__:
+            raise unknown_option(audit, Audit.__optional_keys__)
+        has_limit = up_to is not _ALL
+        require(has_limit or not route_epoch, "`route_epoch` needs `up_to`")
+        which = {"up_to": count_of(up_to, "up_to", 1)} if has_limit else {"all": True}
+        place = {"topic": self.topic, "name": self.name, "group": name_of(group, "group", "INVALID_GROUP")}
+        fields = {**place, **which, "route_epoch": route_epoch, **audit}
+        return self._admin._invoker.call(
+            "Subscriptions", "CancelMessages", fields, CancelMessagesResponse, CALL_SECONDS, repeatable=has_limit
+        ).cancelled
 
     def pause(self, group: str = OMITTED, **audit: Unpack[Audit]) -> None:
         """Stops the delivery of a group, or without `group` of the whole subscription."""

@@ -61,7 +61,7 @@ class Task:
     """The fencing token. A newer lease compares as higher."""
     partition: int = 0
     cancelled: threading.Event = field(default_factory=threading.Event)
-    """It is set when another worker might have the group."""
+    """It is set when another worker might have the group, or the message is cancelled."""
     done_messages: int = 0
     """If the handler raises, so many messages at the start count as done."""
     state: bytes = b""
@@ -71,12 +71,18 @@ class Task:
 
     # Why the step's latest state can't be stored. An annotation would make it a public field.
     _state_fault = ""
+    _message_cancelled = False
     if TYPE_CHECKING:
         _stored: StoredState | None = field(default=None, init=False)
         _parts: Sequence[work_pb2.Task] = field(default=(), init=False)
     else:
         _stored = None  # What the step's new state must be merged with.
         _parts = ()  # In a batch: one for each group.
+
+    @property
+    def message_cancelled(self) -> bool:
+        """True if `Subscription.cancel` is why `cancelled` is set."""
+        return self._message_cancelled
 
     @property
     def route_epoch(self) -> int:

@@ -85,7 +85,8 @@ class Dispatcher:
             admitted = self._admit()
         self._start(admitted)
         for job, why in lost:
-            log.warning("%s cancels the handler of %s: %s", setup.name, job.describe(), why)
+            if not job.is_message_cancelled:  # The application has asked for that.
+                log.warning("%s cancels the handler of %s: %s", setup.name, job.describe(), why)
             self._cancelled.append((now, job))
 
     def give_back_before(self, stream: Stream, received_at: float) -> None:
@@ -140,6 +141,8 @@ class Dispatcher:
                 continue
             is_late = 0 < self._setup.task_timeout * TIMEOUT_SHARE_MIN <= now - job.received_at
             why = "its time limit is over" if is_late else "its lease is lost"
+            if lost in response.cancelled_tasks:
+                job.is_message_cancelled, why = True, "its message is cancelled"
             job.cancel(why)
             self._give_back(stream, job)
             if lost in stream.jobs:

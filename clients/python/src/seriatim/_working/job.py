@@ -73,6 +73,7 @@ class Job:
     # Most jobs keep these values.
     done = 0  # The messages whose calls have returned.
     is_cancelled = False
+    is_message_cancelled = False  # Set it before `cancel`.
     keys: frozenset[str | int] = frozenset()  # Only in a batch: those of all its groups.
     _task: Task | None = None
     _future: asyncio.Future[None] | None = None
@@ -140,12 +141,16 @@ class Job:
             return
         self.is_cancelled = True
         if task := self._task:  # Another thread can clear the field.
-            task.cancelled.set()
+            self._tell_cancelled(task)
         if self._merge_cancelled:
             self._merge_cancelled.cancel()
         if self._setup.loop:
             with contextlib.suppress(RuntimeError):  # The loop is closed.
                 self._setup.loop.call_soon_threadsafe(lambda: self._future and self._future.cancel(why))
+
+    def _tell_cancelled(self, task: Task) -> None:
+        task._message_cancelled = self.is_message_cancelled
+        task.cancelled.set()
 
     def _call(self) -> object:
         task = self._task = self._next_task()
@@ -153,7 +158,7 @@ class Job:
             _step.set((self, task))
             task.effects = Effects()  # Nearly every step needs them.
         if self.is_cancelled:
-            task.cancelled.set()
+            self._tell_cancelled(task)
         if self._setup.start_span:
             self._end_span = self._setup.start_span(task)
         return self._setup.handler(task)

@@ -13,6 +13,8 @@ import seriatim.client.serde.Deserializer;
  * <ul>
  *   <li>{@code REFUSED}: the step has refused the call. {@link #refusal} says why.
  *   <li>{@code DEADLINE}, {@code GROUP_BLOCKED}, {@code CLOSED}: the message can still be handled.
+ *   <li>{@code CANCELLED}: somebody has cancelled the message. Your own interrupt, or a cancel of
+ *       the future, never gives this class.
  *   <li>{@code NO_REPLY}: the message is settled, and has no reply. See {@link #stepOutcome()}.
  *   <li>{@code INVALID_MESSAGE}: the message was handled, but its reply can't be deserialized.
  * </ul>
@@ -65,8 +67,8 @@ public final class CallException extends SeriatimException {
   }
 
   /**
-   * Tells whether the step was committed. Only {@code REFUSED}, {@code NO_REPLY} and {@code
-   * INVALID_MESSAGE} can say so.
+   * Tells whether the step was committed. Only {@code REFUSED}, {@code NO_REPLY}, {@code CANCELLED}
+   * and {@code INVALID_MESSAGE} can say so.
    */
   public StepOutcome stepOutcome() {
     return Objects.requireNonNullElse(stepOutcome, StepOutcome.UNKNOWN);

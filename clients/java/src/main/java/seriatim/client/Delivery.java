@@ -53,6 +53,9 @@ final class Delivery {
 
   private volatile boolean cancelled;
 
+  /** Set it before {@link #cancel}. */
+  volatile boolean isMessageCancelled;
+
   /** The last task whose handler has returned. */
   private Task returnedFrom;
 

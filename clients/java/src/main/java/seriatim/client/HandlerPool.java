@@ -100,7 +100,9 @@ final class HandlerPool {
           blocked.add(delivery);
         }
       }
-      response.getLostTasksList().forEach(this::lose);
+      for (long id : response.getLostTasksList()) {
+        lose(id, response.getCancelledTasksList().contains(id));
+      }
     }
     wakeIfReady();
   }
@@ -190,11 +192,12 @@ final class HandlerPool {
     }
   }
 
-  private void lose(long id) {
+  private void lose(long id, boolean isMessageCancelled) {
     Delivery delivery = unanswered.get(id);
     if (delivery == null) {
       return;
     }
+    delivery.isMessageCancelled |= isMessageCancelled;
     cancel(
         List.of(delivery),
         delivery.hasReachedTimeLimit() ? "it has reached its time limit" : "its lease is lost");
@@ -219,7 +222,9 @@ final class HandlerPool {
   }
 
   private void warnOfCancelled(List<Delivery> deliveries, String why) {
-    deliveries.forEach(delivery -> log.warn(() -> delivery.describe() + " is cancelled: " + why));
+    deliveries.stream()
+        .filter(delivery -> !delivery.isMessageCancelled)
+        .forEach(delivery -> log.warn(() -> delivery.describe() + " is cancelled: " + why));
     Threads.after(settings.stuckAfterMs(), () -> deliveries.forEach(this::warnIfRunning));
   }
 

@@ -92,7 +92,11 @@ final class ReplyLine {
 
   private void obstructed(List<ReplyWait<?>> waits, SeriatimException error) {
     boolean isFinal = !error.isRetryable();
-    if (isFinal && !error.is(ErrorCode.GROUP_BLOCKED) && !error.is(ErrorCode.NO_REPLY)) {
+    boolean isOfMessage =
+        error.is(ErrorCode.GROUP_BLOCKED)
+            || error.is(ErrorCode.NO_REPLY)
+            || error.is(ErrorCode.CANCELLED);
+    if (isFinal && !isOfMessage) {
       checkedUntilMs = 0;
     }
     var again = new ArrayList<ReplyWait<?>>();

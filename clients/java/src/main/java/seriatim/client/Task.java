@@ -154,6 +154,11 @@ public final class Task {
     return delivery.isCancelled();
   }
 
+  /** Tells whether {@link seriatim.client.admin.Admin#cancel} is why the task is lost. */
+  public boolean isMessageCancelled() {
+    return delivery.isMessageCancelled;
+  }
+
   /**
    * Says how many of the first messages are done, in total. If the handler then throws, the next
    * one fails.

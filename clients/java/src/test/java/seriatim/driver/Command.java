@@ -39,6 +39,7 @@ record Command(
     int messagesPerTask,
     int batch,
     Long taskTimeoutMs,
+    Long stopTimeoutMs,
     boolean ignoresCancel,
     boolean fast,
     long task,
@@ -64,6 +65,7 @@ record Command(
     String resolution,
     String retryFor,
     long sequence,
+    long upTo,
     boolean replaces,
     String name,
     String shape) {

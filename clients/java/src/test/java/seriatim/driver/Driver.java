@@ -35,6 +35,7 @@ public final class Driver {
   private SeriatimClient client;
   private Producer producer;
   private Worker worker;
+  private Duration stopLimit;
 
   private Driver() {}
 
@@ -63,7 +64,7 @@ public final class Driver {
       case "finish" ->
           Optional.ofNullable(finishes.get(command.task()))
               .ifPresent(finish -> finish.complete(command));
-      case "stop" -> Optional.ofNullable(worker).ifPresent(running -> running.stop(STOP_LIMIT));
+      case "stop" -> Optional.ofNullable(worker).ifPresent(running -> running.stop(stopLimit));
       default -> {
         try {
           start(command).whenComplete((fields, error) -> Lines.answer(command, fields, error));
@@ -139,6 +140,8 @@ public final class Driver {
   }
 
   private CompletableFuture<Map<String, ?>> work(Command command) {
+    stopLimit =
+        command.stopTimeoutMs() == null ? STOP_LIMIT : Duration.ofMillis(command.stopTimeoutMs());
     var settings =
         client
             .worker(command.topic(), command.subscription())

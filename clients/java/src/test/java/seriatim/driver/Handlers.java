@@ -62,7 +62,7 @@ final class Handlers implements Worker.Handler {
     finishes.put(id, finish);
     Lines.write(event);
     try {
-      finish(task, await(finish, id));
+      finish(task, await(finish, id, task));
     } finally {
       finishes.remove(id);
     }
@@ -85,12 +85,14 @@ final class Handlers implements Worker.Handler {
     }
   }
 
-  private Command await(CompletableFuture<Command> finish, long id)
+  private Command await(CompletableFuture<Command> finish, long id, Task task)
       throws InterruptedException, ExecutionException {
     try {
       return finish.get();
     } catch (InterruptedException cancelled) {
-      Lines.write(Map.of("event", "cancelled", "task", id));
+      Lines.write(
+          Map.of(
+              "event", "cancelled", "task", id, "isMessageCancelled", task.isMessageCancelled()));
       if (!work.ignoresCancel()) {
         throw cancelled;
       }

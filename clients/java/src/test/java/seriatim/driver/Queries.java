@@ -62,6 +62,7 @@ final class Queries {
           Map.of(
               "count",
               admin.rewindGroup(topic, subscription, group, command.sequence()).repeatedMessages());
+      case "cancel" -> Map.of("count", admin.cancel(topic, subscription, group, command.upTo()));
       case "state" ->
           Map.of("state", admin.state(topic, subscription, group, command.serde()).orElse(""));
       case "listStates" ->

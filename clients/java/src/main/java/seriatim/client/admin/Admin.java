@@ -176,6 +176,33 @@ public final class Admin extends AdminCalls {
         transport.call(SubscriptionsGrpc.getAlterSubscriptionMethod(), request, false));
   }
 
+  /**
+   * Cancels a group's messages up to a sequence for this subscription, and returns the number that
+   * it has settled. They never start again, store no step, and count no failure. A handler that has
+   * one is interrupted, and a waiting call fails with {@link ErrorCode#CANCELLED}. The group's next
+   * message can start before that handler has returned.
+   */
+  public long cancel(String topic, String subscription, String group, long upTo) {
+    return cancel(topic, subscription, group, new CancelMessagesOptions().upTo(upTo));
+  }
+
+  /**
+   * Also takes a route epoch, or cancels all that the group has now. The client does not repeat the
+   * latter after an unknown outcome, because a repeat would cancel newer messages too.
+   */
+  public long cancel(
+      String topic, String subscription, String group, CancelMessagesOptions options) {
+    var request =
+        options
+            .toWire()
+            .setTopic(WireValues.name(topic))
+            .setName(WireValues.name(subscription))
+            .setGroup(WireValues.name(group))
+            .build();
+    var method = SubscriptionsGrpc.getCancelMessagesMethod();
+    return transport.call(method, request, !request.getAll()).getCancelled();
+  }
+
   /** Returns the committed state of a group, if it has one. */
   public <S> Optional<S> state(
       String topic, String subscription, String group, Deserializer<S> deserializer) {

@@ -846,7 +846,7 @@ public abstract class AdminCalls {
     var request = options.toWire();
     request.setTopic(WireValues.name(topic));
     request.setName(WireValues.name(subscription));
-    request.setGroup(WireValues.text(group));
+    request.setGroup(WireValues.name(group));
     var method = SubscriptionsGrpc.getCancelMessagesMethod();
     return new CancelMessagesResult(transport.call(method, request.build(), false));
   }
