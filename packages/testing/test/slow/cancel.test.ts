@@ -59,14 +59,14 @@ const soon = <Value>(read: () => Value) => expect.poll(read, { timeout: 20_000, 
 
 describe('a cancel of the job that runs', () => {
   it('aborts its signal, counts no failure, and lets the next message follow', async () => {
-    const { broker, admin, send, started, work, cancel, standing, lag } = await setUp();
+    const { broker, admin, send, started, failed, work, cancel, standing, lag } = await setUp();
     const signals = work();
     await send('a1! a2 a3 a4');
     await soon(() => started).toEqual(['a1!#1']);
     expect(await cancel({ upTo: 2 })).toBe(2);
     expect(signals[0]?.reason).toMatchObject({ code: 'CANCELLED', details: { group: 'a' } });
     await broker.drain();
-    expect(started).toEqual(['a1!#1', 'a3#1', 'a4#1']);
+    expect([started, failed]).toEqual([['a1!#1', 'a3#1', 'a4#1'], []]);
     expect(await standing()).toMatchObject({ state: 'drained', settledSequence: 4, failures: 0 });
     expect(await lag()).toMatchObject([{ unsettled: 0, lost: 0, groupsBehind: 0 }]);
     expect(await cancel({ upTo: 2 })).toBe(0);
@@ -266,4 +266,18 @@ it("ends a step's timer that a cancelled message was to end, and keeps the other
   await admin.subscriptions.resume('t', 's', { group: 'a' });
   await broker.advance('2h');
   expect(started).toEqual(['a1', 'a3', 'kept']);
+});
+
+it('does not pass the deaths of a cancelled message on to the next one', async () => {
+  const { broker, send, started, consumer, work, cancel } = await setUp();
+  await send('a1 a2');
+  const dying = consumer();
+  const taken = await dying[Symbol.asyncIterator]().next();
+  expect(`${taken.value?.value}`).toBe('a1');
+  await broker.crashConsumer(dying);
+  await broker.advance('5s');
+  expect(await cancel({ upTo: 1 })).toBe(1);
+  work();
+  await broker.drain();
+  expect(started).toEqual(['a2#1']);
 });

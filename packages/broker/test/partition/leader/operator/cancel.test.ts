@@ -1,4 +1,4 @@
-import { expect, it } from 'vitest';
+import { expect, it, vi } from 'vitest';
 import type { SubscriptionId } from '../../../../src/contracts/subscription.ts';
 import type { Setup } from '../../setup.ts';
 import { FakeConsumer } from '../dispatch/fake-consumer.ts';
@@ -45,11 +45,33 @@ async function lag(setup: Setup) {
 it('answers for an acknowledged message only when that is durable', async () => {
   const setup = await subscribed();
   await produce(setup, 'a1');
-  (await consumer(setup, 'one')).ackAll();
-  const { result } = await start(setup, 1);
-  const durable = result.then(() => setup.partition.state.subscriptions.get(ID)?.done);
+  const one = await consumer(setup, 'one');
+  const commit = vi.spyOn(setup.shard, 'commit').mockReturnValue();
+  one.ackAll();
+  const answered = vi.fn();
+  void (await start(setup, 1)).result.then(answered);
+  await pass(setup, 100);
+  expect(answered).not.toHaveBeenCalled();
+  commit.mockRestore();
   for (let round = 0; round < 3; round++) await pass(setup, 10);
-  expect([await result, await durable]).toEqual([0, 1]);
+  expect(answered).toHaveBeenCalledWith(0);
+});
+
+it.each([
+  ['has confirmed', true, 10],
+  ['has been silent for 2.5 s', false, 2_500],
+])('answers when the holder %s', async (_what, confirms, milliseconds) => {
+  const setup = await subscribed();
+  await produce(setup, 'a1');
+  let isObeyed = false;
+  Object.assign(await consumer(setup, 'one'), { recall: () => () => isObeyed });
+  const answered = vi.fn();
+  void (await start(setup, 1)).result.then(answered);
+  await pass(setup, 100);
+  expect(answered).not.toHaveBeenCalled();
+  isObeyed = confirms;
+  await pass(setup, milliseconds);
+  expect(answered).toHaveBeenCalledWith(1);
 });
 
 it.each([nextLeader, restart])('tells a holder that resumes at a new leader: %o', async (change) => {
