@@ -27,6 +27,8 @@ class KillerScenario {
   #survivesAfter: number | null;
   /** Since the last attempt that a worker survived. */
   #deaths = { all: 0, hidden: 0 };
+  /** The token epoch at the last death, until the next attempt starts. Null if it is hidden. */
+  #epochAtDeath: number | null = null;
 
   constructor(scene: JobScene) {
     const { random } = scene;
@@ -102,9 +104,13 @@ class KillerScenario {
     else if (random.chance(0.7)) await worker.work(random.exponential(20), message.signal);
   };
 
-  async #kill({ group, partition, signal }: ConsumedMessage, worker: JobWorker): Promise<void> {
+  async #kill(message: ConsumedMessage, worker: JobWorker): Promise<void> {
+    const { group, partition, signal } = message;
     const scene = this.#scene;
     const { random, scheduler } = scene;
+    // Long after a fault, nodes still hand partitions over to balance them.
+    if (this.#epochAtDeath !== null && this.#epochAtDeath !== message.token.epoch) this.#deaths.hidden++;
+    this.#epochAtDeath = null;
     if (this.#hasFaults && scheduler.now >= scene.calmAt && random.chance(0.4)) {
       await worker.work(COMMIT_MILLISECONDS);
       if (random.chance(0.3)) await scene.move(group);
@@ -123,7 +129,7 @@ class KillerScenario {
     if (this.#hasFaults && random.chance(0.15)) {
       this.#deaths.hidden++;
       scene.changeLeader(partition);
-    }
+    } else this.#epochAtDeath = message.token.epoch;
     scheduler.after(random.pick([0, 500, 4_000]), 'world', null, () => scene.startWorker(this.#program));
     await worker.work(0);
   }
