@@ -898,7 +898,7 @@ type ConsumeOpen struct {
 	// the group was rewound, and the lease is lost.
 	ResumeSettledSequences []uint64 `protobuf:"varint,13,rep,packed,name=resume_settled_sequences,json=resumeSettledSequences,proto3" json:"resume_settled_sequences,omitempty"`
 	// This consumer sends BEGIN before it handles a suspect. If it dies, that counts only against the
-	// suspects that it was handling. It keeps to `suspect_weights` over all its streams.
+	// suspects that it has announced. It keeps to `suspect_weights` over all its streams.
 	Announces bool `protobuf:"varint,14,opt,name=announces,proto3" json:"announces,omitempty"`
 	// This consumer counts `credit_bytes` exactly. For others the broker restores all bytes whenever
 	// the credit of messages is back at its highest value.

@@ -441,8 +441,8 @@ type WorkResponse struct {
 	// Only in heartbeats, and only with the header `seriatim-worker-slots`.
 	Status *WorkStatus `protobuf:"bytes,4,opt,name=status,proto3" json:"status,omitempty"`
 	// Those of this response's `lost_tasks` whose first open message was cancelled, or in a batch
-	// that of one part. That is no fault, so do not warn of it. Messages that the cancel does not
-	// cover come again.
+	// that of one part. A task with messages ahead counts only if all were. That is no fault, so do
+	// not warn of it. Messages that the cancel does not cover come again.
 	CancelledTasks []uint64 `protobuf:"varint,5,rep,packed,name=cancelled_tasks,json=cancelledTasks,proto3" json:"cancelled_tasks,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache

@@ -279,7 +279,9 @@ export class OpenTasks {
 
 const isSettled = ({ messages }: OpenTask): boolean => messages.every(({ settled }) => settled);
 
-const isCancelled = ({ messages }: OpenTask): boolean => messages.some(({ lease }) => lease.isCancelled);
+/** Of messages that came ahead, the worker may be at any one. */
+const isCancelled = ({ messages, last }: OpenTask): boolean =>
+  messages.some(({ lease }) => lease.isCancelled && (!lease.isAhead || last.sequence <= lease.cancelledTo));
 
 const isLost = ({ batch, last }: OpenTask): boolean => batch?.isLost ?? last.settled;
 

@@ -471,7 +471,7 @@ export class ConsumerStreams implements StreamOwner {
       return;
     }
     const lease = same ? detached : this.#leases.find(partition, tokenEpoch, tokenCounter);
-    if (lease !== undefined) this.#listener.lost(lease, lease.reasonOf(event));
+    if (lease !== undefined) this.#listener.lost(lease, lease.noteLoss(event));
   }
 
   #leaderChanged({ id }: StreamNode, stream: NodeStream, event: ConsumeEvent): void {

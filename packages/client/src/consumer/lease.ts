@@ -133,6 +133,8 @@ export class Lease {
    * be given back at once. Infinity: it is a due retry, or was given back once and came again.
    */
   keptUntil: number | null = null;
+  /** The last sequence of the cancel that has ended it. */
+  cancelledTo = 0;
   /** The subscription's name. */
   subscription = '';
   /** Called when the lease ends while a batch has its messages. */
@@ -419,8 +421,9 @@ export class Lease {
     }
   }
 
-  /** The reason of a loss as the application sees it. A cancel may cover only finished messages. */
-  reasonOf({ code, lastSequence }: Pick<ConsumeEvent, 'code' | 'lastSequence'>): string {
+  /** Notes a loss, and gives the reason for the application. A cancel may cover only finished messages. */
+  noteLoss({ code, lastSequence }: Pick<ConsumeEvent, 'code' | 'lastSequence'>): string {
+    if (code === 'CANCELLED') this.cancelledTo = lastSequence;
     const isPastCancel = code === 'CANCELLED' && lastSequence <= this.ackTo && lastSequence < this.last;
     return isPastCancel ? 'GROUP_REWOUND' : code;
   }

@@ -2642,7 +2642,7 @@ export interface ConsumeOpen {
   readonly resumeSettledSequences: readonly number[];
   /**
    * This consumer sends BEGIN before it handles a suspect. If it dies, that counts only against the
-   * suspects that it was handling. It keeps to `suspect_weights` over all its streams.
+   * suspects that it has announced. It keeps to `suspect_weights` over all its streams.
    */
   readonly announces: boolean;
   /**
@@ -4565,8 +4565,8 @@ export interface WorkResponse {
   readonly status?: WorkStatus | null;
   /**
    * Those of this response's `lost_tasks` whose first open message was cancelled, or in a batch
-   * that of one part. That is no fault, so do not warn of it. Messages that the cancel does not
-   * cover come again.
+   * that of one part. A task with messages ahead counts only if all were. That is no fault, so do
+   * not warn of it. Messages that the cancel does not cover come again.
    */
   readonly cancelledTasks?: readonly number[];
 }

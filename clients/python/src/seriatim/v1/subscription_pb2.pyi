@@ -589,7 +589,7 @@ class ConsumeOpen(google.protobuf.message.Message):
     """
     announces: builtins.bool
     """This consumer sends BEGIN before it handles a suspect. If it dies, that counts only against the
-    suspects that it was handling. It keeps to `suspect_weights` over all its streams.
+    suspects that it has announced. It keeps to `suspect_weights` over all its streams.
     """
     exact_bytes: builtins.bool
     """This consumer counts `credit_bytes` exactly. For others the broker restores all bytes whenever

@@ -277,8 +277,8 @@ class WorkResponse(google.protobuf.message.Message):
     @property
     def cancelled_tasks(self) -> google.protobuf.internal.containers.RepeatedScalarFieldContainer[builtins.int]:
         """Those of this response's `lost_tasks` whose first open message was cancelled, or in a batch
-        that of one part. That is no fault, so do not warn of it. Messages that the cancel does not
-        cover come again.
+        that of one part. A task with messages ahead counts only if all were. That is no fault, so do
+        not warn of it. Messages that the cancel does not cover come again.
         """
 
     def __init__(

@@ -58,7 +58,7 @@ export interface Streak {
    * leader could not trust its clock.
    */
   readonly since: number;
-  /** Crashes and hangs of consumers in a row, since the one that made the head a suspect. */
+  /** How many of the failures were crashes or hangs of consumers, since the head last became a suspect. */
   readonly crashes: number;
   /** Milliseconds by which the head was postponed since the first failure. Needs level 11. */
   readonly postponed: number;

@@ -66,6 +66,21 @@ describe('a worker that takes messages ahead', () => {
     }),
   );
 
+  it.each([
+    [1, false],
+    [-1, true],
+  ])('hears of a cancel only if it covers each message that may be running: %i', (place, isCancelled) =>
+    withWorkScene({}, async (scene) => {
+      await scene.send(values);
+      const worker = takingAhead(scene);
+      const task = await untilLargeTask(scene, worker);
+      const upTo = Number(task.values.at(place)?.slice(1));
+      await scene.cluster.admin.subscriptions.cancel(NAMES.topic, NAMES.subscription, 'a', { upTo });
+      await scene.until(() => worker.lost.length > 0);
+      expect(worker.cancelled).toEqual(isCancelled ? worker.lost : []);
+    }),
+  );
+
   it('gets the rest again, without a failure, after the end of its turn', () =>
     withWorkScene({}, async (scene) => {
       await scene.send(values);

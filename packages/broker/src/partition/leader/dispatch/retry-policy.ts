@@ -19,7 +19,7 @@ export const NO_STREAK: Streak = { since: 0, crashes: 0, postponed: 0 };
 /** Starts the time for retries, unless it runs. It keeps no time that only a wrong clock can have given. */
 export function startStreak(clock: Time, before: Streak): Streak {
   const beginsNow = canStamp(clock) && (before.since === 0 || isFuture(clock, before.since));
-  return beginsNow ? { ...NO_STREAK, since: clock.wallTime() } : before;
+  return beginsNow ? { ...before, since: clock.wallTime(), postponed: 0 } : before;
 }
 
 /** Milliseconds until the time for retries is over. Postponed time does not count. */
@@ -34,7 +34,7 @@ export function isLastFailure(
   { failures, streak }: Failure,
 ): boolean {
   const { maxDeliveries, retryForMilliseconds } = settings;
-  if (!retryForMilliseconds) return failures >= maxDeliveries;
+  if (!retryForMilliseconds) return failures - streak.crashes >= maxDeliveries;
   if (retryForMilliseconds === RETRY_FOREVER || streak.since === 0) return false;
   return retryTimeLeft(clock, retryForMilliseconds, streak) <= 0;
 }

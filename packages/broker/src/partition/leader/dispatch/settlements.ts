@@ -195,6 +195,8 @@ export class Settlements {
     if (suspect === 'no' && later > 0) groups.behindSuspects.set(key, later);
     groups.leaveToIndex(group);
     const row = progress.rowOf(key);
+    const streak = progress.rows.streaks.get(key);
+    if (suspect === 'no' && streak !== undefined) progress.rows.streaks.set(key, { ...streak, crashes: 0 });
     progress.rows.setFlags(row, progress.rows.flags(row) | FLAG_SUSPECT);
     progress.touch(key);
     groups.wake(key);

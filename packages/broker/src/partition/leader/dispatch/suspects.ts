@@ -48,10 +48,9 @@ export function roomOf({ suspects }: LeaseHolder): number {
 export function afterSurvival(row: Row): Row {
   if ((row.flags & FLAG_SUSPECT) === 0) return row;
   const flags = row.flags & ~FLAG_SUSPECT;
-  const streak = row.streak && { ...row.streak, crashes: 0 };
   if ((flags & FLAGS_OF_EARLIER_DEATHS) === FLAGS_OF_EARLIER_DEATHS)
-    return { ...row, flags, streak, failures: row.failures + 1 };
-  return { ...row, flags: flags + ONE_EARLIER_DEATH, streak };
+    return { ...row, flags, failures: row.failures + 1 };
+  return { ...row, flags: flags + ONE_EARLIER_DEATH };
 }
 
 /** Sets when a new consumer can get its first suspect. Returns the milliseconds until then. */

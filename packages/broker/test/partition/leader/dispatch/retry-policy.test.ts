@@ -137,6 +137,13 @@ it('counts crashes in a row whatever failed before, also through a restart', asy
   expect(await attempt('crash')).toMatchObject({ state: GROUP_STATE_PARKED });
 });
 
+it('leaves a run of crashes out of maxDeliveries', async () => {
+  const { attempt } = await setUp(0);
+  for (let left = 4; left > 0; left--) await attempt('crash');
+  expect(await attempt()).toMatchObject({ state: GROUP_STATE_DELAYED });
+  expect(await attempt()).toMatchObject({ state: GROUP_STATE_PARKED });
+});
+
 it('explains that crashes end the retries before their time', async () => {
   const { attempt } = await setUp(HOUR);
   await attempt('crash');
