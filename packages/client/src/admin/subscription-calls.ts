@@ -153,8 +153,9 @@ export interface SubscriptionCalls {
    * subscription never starts them again, and stores no step of theirs. `cancelled` counts those
    * that were not settled yet. It needs the right `consume` or `resolve`.
    *
-   * The signal of a running handler aborts with CANCELLED, and so do waiting calls. The group's next
-   * message can start before that handler has stopped. A parked group continues, and a pause stays.
+   * The signal of a running handler aborts with CANCELLED, and so do waiting calls. Another worker
+   * can start the group's next message before that handler has stopped. A parked group continues,
+   * and a pause stays.
    *
    * Options without the key `upTo` cancel all messages that the group has now. Such a call does not
    * retry after an attempt with unknown outcome. With `upTo`, it throws UNKNOWN_GROUP, or
@@ -371,7 +372,7 @@ export function subscriptionCalls(sender: RequestSender): SubscriptionCalls {
     async cancel(topic, name, group, options = {}) {
       const { upTo = 0, routeEpoch = 0, who = '', why = '', ...call } = cancelOptions(options);
       // A lost value, as in `{ upTo: job.sequnce }`, must never mean all.
-      const all = !('upTo' in Object(options));
+      const all = options !== null && !('upTo' in Object(options));
       if (!all && upTo === 0)
         throw invalidArgument('upTo', 'give a sequence from 1, or leave it out to mean all');
       const request = { ...groupIn(topic, name, group), upTo, all, routeEpoch, who, why };

@@ -342,9 +342,10 @@ export class HandlerPool {
     const error = unwrapped(thrown);
     group.step?.end();
     this.#measure(group, task, !isPostpone(error));
-    const { ackTo, isCancelled } = (group.run as DeliveredRun).lease;
+    const { ackTo, ended, isCancelled } = (group.run as DeliveredRun).lease;
     const message = task.find((one) => one.sequence > ackTo) ?? lastOf(task);
-    if (!isPostpone(error) && !isCancelled) this.#onFailed(failedEvent(message, error));
+    const wasStopped = isCancelled || (ended && this.#intake.over);
+    if (!isPostpone(error) && !wasStopped) this.#onFailed(failedEvent(message, error));
     // A step can't end early, so only a task of one message shows which message has to wait.
     if (!isPostpone(error) || (group.step !== null && !error.whole)) task[0].splitTask(lastOf(task));
     settleWith(error, message);
@@ -383,8 +384,8 @@ export class HandlerPool {
     // Without a free handler, the credit would be of no use to other groups.
     if (this.#free === 0) return;
     for (const { busy, run, runs, begunAt, milliseconds } of this.#groups.values()) {
-      // A worker may never answer a lost task. Its group must not wait here for that.
-      if (busy && run?.lease.ended === true && this.#intake.isRemote) dropAll(runs, now);
+      // A lost task or a cancelled handler may never end. Its group must not wait here for that.
+      if (busy && run?.lease.ended && (this.#intake.isRemote || run.lease.isCancelled)) dropAll(runs, now);
       if (!busy || run === null || run.lease.shed) continue;
       const { lease } = run;
       const each = Math.max(milliseconds, now - begunAt < LONG_MILLISECONDS ? 0 : now - begunAt);

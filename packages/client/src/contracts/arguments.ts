@@ -140,10 +140,14 @@ export function list<T>(item: Check<T>): Check<T[]> {
     Array.from(isSet(value) ? value : array(value, field), (one, index) => item(one, `${field}[${index}]`));
 }
 
-/** Accepts any object except an array, and does not copy it. */
+/** Accepts an object, and does not copy it. A promise or a Map would pass for one without fields. */
 export const object: Check<Readonly<Record<string, unknown>>> = accepting(
   'an object',
-  (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
+  (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    !Array.isArray(value) &&
+    !(value instanceof Promise || value instanceof Map),
 );
 
 /**

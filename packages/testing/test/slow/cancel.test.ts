@@ -202,12 +202,40 @@ it("leaves the new messages of a group that began again, if it gets the old rece
   expect(await cancel({ upTo: 1, routeEpoch: fresh?.routeEpoch })).toBe(1);
 });
 
+it('gives the next job to another worker if the cancelled handler ignores its signal', async () => {
+  const { broker, send, cancel, consumer, work, started } = await setUp();
+  await send('a1');
+  const first = consumer();
+  first.run(() => new Promise(() => {})).catch(() => {});
+  await broker.advance('1s');
+  await send('a2');
+  await cancel({ upTo: 1 });
+  await broker.advance('2s');
+  work();
+  await broker.advance('5s');
+  expect(started).toEqual(['a2#1']);
+  first.abort();
+});
+
+it('reports no failure for a job that a close has cut short', async () => {
+  const { broker, send, consumer, failed } = await setUp();
+  await send('a1');
+  const worker = consumer();
+  const end = worker.run(longJob, { close: '1s' }).catch(({ code }) => code);
+  await broker.advance('1s');
+  void worker.close();
+  await broker.advance('2s');
+  expect([await end, failed]).toEqual(['DEADLINE', []]);
+});
+
 it('cancels nothing for a wrong argument', async () => {
   const { send, cancel, lag } = await setUp();
   await send('a1 a2');
   const codeOf = (options: object, group?: string) => cancel(options, group).catch(({ code }) => code);
   for (const upTo of [0, undefined, null, '', 'first', 1.5, Number.NaN])
     expect(await codeOf({ upTo }), `${upTo}`).toBe('INVALID_ARGUMENT');
+  for (const options of [null, Promise.resolve({ upTo: 1 }), new Map([['upTo', 1]])])
+    expect(await codeOf(options)).toBe('INVALID_ARGUMENT');
   expect(await codeOf({ upto: 1 })).toBe('INVALID_ARGUMENT');
   expect(await codeOf({ upTo: -1 })).toBe('INVALID_REQUEST');
   expect(await codeOf({ routeEpoch: 1 })).toBe('INVALID_REQUEST');
