@@ -151,8 +151,8 @@ it('keeps a quarter of the handlers for healthy customers, and retries each dead
   await using broker = await TestBroker.start({ handlerWait: 1 });
   const { attempts, down, running, delivered, start, send } = await setUp(broker, 16);
   const worker = start();
-  // Nothing shows that a first attempt will hang.
-  await broker.advance('45s');
+  // Nothing shows that a first attempt will hang. They take turns with the first retries.
+  await broker.advance('55s');
   attempts.length = 0;
   for (let second = 1; second <= 90; second++) {
     await send(['ann', 'ann', 'ann', 'ann', 'ann', 'bob']);

@@ -182,28 +182,32 @@ describe('a worker', () => {
 });
 
 describe('the node', () => {
-  it('ends a stream with INVALID_REQUEST for each mistake, and settles nothing', () =>
-    withWorkScene({ maxDeliveries: 100 }, async ({ worker, send, until }) => {
-      await send(['a1']);
-      const mistakes: Record<string, (one: SimulatedWorker) => void> = {
-        'outcome is 0': (one) => one.answer(one.tasks[0], { outcome: 0 }),
-        'outcome is 7': (one) => one.answer(one.tasks[0], { outcome: 7 }),
-        'postpone_ms is 0': (one) => one.answer(one.tasks[0], { outcome: 4 }),
-        'task 2 was not sent': (one) => one.answer(one.tasks[0], { task: 2 }),
-        'done_messages is 1': (one) => one.answer(one.tasks[0], { outcome: 2, doneMessages: 1 }),
-        'no other, needs open': (one) => one.send({ open: NAMES }),
-        'more than 1024 results': (one) => one.send({ results: Array(1_026).fill({}) }),
-        'unknown field 9': (one) => one.stream.take(Buffer.from([9 << 3, 1])),
-        'runs over the end': (one) => one.stream.take(Buffer.from([0x12, 9])),
-        '1 tasks have no result': (one) => one.stream.halfClosed(),
-      };
-      for (const [text, mistake] of Object.entries(mistakes)) {
+  const mistakes: Record<string, (one: SimulatedWorker) => void> = {
+    'outcome is 0': (one) => one.answer(one.tasks[0], { outcome: 0 }),
+    'outcome is 7': (one) => one.answer(one.tasks[0], { outcome: 7 }),
+    'postpone_ms is 0': (one) => one.answer(one.tasks[0], { outcome: 4 }),
+    'task 2 was not sent': (one) => one.answer(one.tasks[0], { task: 2 }),
+    'done_messages is 1': (one) => one.answer(one.tasks[0], { outcome: 2, doneMessages: 1 }),
+    'no other, needs open': (one) => one.send({ open: NAMES }),
+    'more than 1024 results': (one) => one.send({ results: Array(1_026).fill({}) }),
+    'unknown field 9': (one) => one.stream.take(Buffer.from([9 << 3, 1])),
+    'runs over the end': (one) => one.stream.take(Buffer.from([0x12, 9])),
+    '1 tasks have no result': (one) => one.stream.halfClosed(),
+  };
+  it.each(Object.entries(mistakes))(
+    'ends a stream with INVALID_REQUEST, and settles nothing: %s',
+    (text, mistake) =>
+      withWorkScene({}, async ({ worker, send, until }) => {
+        await send(['a1']);
         const one = worker(1);
         await until(() => one.tasks.length === 1);
         mistake(one);
         expect([one.status, one.message]).toEqual(['INVALID_REQUEST', expect.stringContaining(text)]);
-      }
-    }));
+        const next = worker(1);
+        await until(() => next.tasks.length === 1);
+        expect(next.tasks[0]?.values).toEqual(['a1']);
+      }),
+  );
 
   it('refuses a wrong first request before any heartbeat', () =>
     withWorkScene({}, async ({ worker, sleep }) => {
