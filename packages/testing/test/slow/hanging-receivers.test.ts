@@ -161,7 +161,8 @@ it('keeps a quarter of the handlers for healthy customers, and retries each dead
   }
   expect(new Set(attempts).size).toBe(DEAD.length);
   down.clear();
-  await broker.advance('30s');
+  // A running attempt takes up to 10 s, and the pause after it up to 30 s.
+  await broker.advance('41s');
   expect(delivered.filter((group) => DEAD.includes(group))).toHaveLength(DEAD.length);
   worker.abort();
 });
