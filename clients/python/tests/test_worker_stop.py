@@ -107,3 +107,17 @@ def test_a_handler_of_several_messages_that_kills_its_worker_lets_no_stop_out(no
     assert child.wait(WAIT) == 3
     assert stream.has_ended.wait(WAIT)
     assert stream.requests.empty()
+
+
+def test_a_worker_that_its_handler_kills_opens_no_other_stream(node, program):
+    slow_exit = """
+import time
+from seriatim._working.dispatcher import Dispatcher
+crash = Dispatcher.crash
+Dispatcher.crash = lambda self: (crash(self), time.sleep(1))
+asyncio.run(worker(exits).run_async())
+"""
+    child = program(HANDLERS + slow_exit)
+    node.stream().give(1, "g", b"a", b"b")
+    assert child.wait(WAIT) == 3
+    assert node.streams.empty()

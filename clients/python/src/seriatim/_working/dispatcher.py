@@ -29,6 +29,7 @@ class Dispatcher:
     def __init__(self, setup: Setup, concurrency: int, executor: Executor | None, on_end: Callable[[object], None]):
         self.running: dict[str | int, Job] = {}
         self._setup = setup
+        self.has_crashed = False
         self._concurrency = concurrency
         self._executor = executor
         self._pool = ThreadPool(concurrency)
@@ -125,7 +126,8 @@ class Dispatcher:
         self.end(job, None)
 
     def crash(self) -> None:
-        """Breaks the stream without a stop, so that the node counts a crash."""
+        """Ends the last stream without a stop, so that the node counts a crash."""
+        self.has_crashed = True
         if stream := self._stream:
             stream.close()
 

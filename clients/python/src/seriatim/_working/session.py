@@ -75,7 +75,7 @@ class Session:
         self._dispatcher = Dispatcher(setup, opening.concurrency, executor, self._events.put)
         atexit.register(self._leave_at_exit)
         try:
-            while self._stop_by == math.inf:
+            while self._stop_by == math.inf and not self._dispatcher.has_crashed:
                 until = time.monotonic() + self._connect()
                 while self._stop_by == math.inf and time.monotonic() < until:
                     self._tick(None)
